@@ -288,25 +288,26 @@ int backup_describe(struct store *copy, const struct backup_watch *watch, struct
         rc = store_copy_scrub(copy, SCRUB_ROWS, &is_done);
         rc = rc == 0 ? look(watch) : rc;
     }
-    struct store_meta *meta = rc == 0 ? calloc(1, sizeof(*meta)) : NULL;
+    if (rc != 0) {
+        return rc;
+    }
     struct store_read *read;
-    if (rc == 0) {
-        rc = meta == NULL ? ERR_NOMEM : copy->ops->read_begin(copy, &read);
+    rc = copy->ops->read_begin(copy, &read);
+    if (rc != 0) {
+        return rc;
     }
+    struct store_meta meta = {};
+    rc = copy->ops->read_meta(read, &meta);
+    copy->ops->read_end(read);
     if (rc == 0) {
-        rc = copy->ops->read_meta(read, meta);
-        copy->ops->read_end(read);
-    }
-    if (rc == 0) {
-        out->index = meta->applied_index;
-        out->term = meta->applied_term;
-        memcpy(out->cluster_id, meta->cluster_id, sizeof(out->cluster_id));
-        out->channel_count = meta->channel_count;
-        out->message_count = meta->message_count;
-        out->value_count = meta->value_count;
+        out->index = meta.applied_index;
+        out->term = meta.applied_term;
+        memcpy(out->cluster_id, meta.cluster_id, sizeof(out->cluster_id));
+        out->channel_count = meta.channel_count;
+        out->message_count = meta.message_count;
+        out->value_count = meta.value_count;
         out->state_hash = store_copy_state_hash(copy);
     }
-    free(meta);
     return rc;
 }
 

@@ -3,9 +3,7 @@
 
 #include "base/check.h"
 #include "base/errors.h"
-#include "base/memory.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* A channel's row outside the read, whose views end with its next call. */
@@ -90,8 +88,7 @@ static int walk_values(struct store *store, struct store_read *read,
 int contents_walk(struct store *store, struct store_read *read,
                   const struct contents_visitor *visitor)
 {
-    struct kept_channel *kept = NEW(struct kept_channel);
-    int rc = walk_channels(store, read, kept, visitor);
-    free(kept);
+    struct kept_channel kept = {};
+    const int rc = walk_channels(store, read, &kept, visitor);
     return rc == 0 ? walk_values(store, read, visitor) : rc;
 }

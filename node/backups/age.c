@@ -29,13 +29,12 @@ struct work {
     uint8_t key[SHA256_DIGEST_LENGTH]; /* the one derived last */
 };
 
+/* Needs work_finish() also after an error. */
 static int work_init(struct work *work, bool is_encrypting)
 {
     *work = (struct work){.cipher = EVP_CIPHER_CTX_new()};
     if (work->cipher == NULL || EVP_CipherInit_ex(work->cipher, EVP_chacha20_poly1305(), NULL, NULL,
                                                   NULL, is_encrypting) != 1) {
-        EVP_CIPHER_CTX_free(work->cipher);
-        ERR_clear_error();
         return ERR_NOMEM;
     }
     return 0;
@@ -179,19 +178,17 @@ static int write_payload(struct work *work, struct bytes plain, struct buf *out)
 int age_encrypt(const struct age_identity *identity, struct bytes plain, struct buf *out)
 {
     buf_reset(out);
-    struct work work;
+    SCOPED(work) work = {};
     int rc = work_init(&work, true);
-    if (rc != 0) {
-        return rc;
+    if (rc == 0) {
+        rc = write_header(&work, identity, out);
     }
-    rc = write_header(&work, identity, out);
     if (rc == 0) {
         rc = write_payload(&work, plain, out);
     }
     if (rc != 0) {
         buf_reset(out);
     }
-    work_finish(&work);
     return rc;
 }
 
@@ -265,19 +262,17 @@ static int read_payload(struct work *work, struct bytes_reader *reader, struct b
 int age_decrypt(const struct age_identity *identity, struct bytes file, struct buf *out)
 {
     buf_reset(out);
-    struct work work;
-    int rc = work_init(&work, false);
-    if (rc != 0) {
-        return rc;
-    }
+    SCOPED(work) work = {};
     struct bytes_reader reader = bytes_reader_of(file);
-    rc = read_header(&work, identity, &reader);
+    int rc = work_init(&work, false);
+    if (rc == 0) {
+        rc = read_header(&work, identity, &reader);
+    }
     if (rc == 0) {
         rc = read_payload(&work, &reader, out);
     }
     if (rc != 0) {
         buf_reset(out);
     }
-    work_finish(&work);
     return rc;
 }

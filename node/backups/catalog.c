@@ -326,11 +326,10 @@ const struct run *catalog_newest(const struct catalog *catalog)
 
 int run_find_unlisted(struct backups *backups, const struct run *run, bool *is_unlisted)
 {
-    struct catalog now = {0};
+    SCOPED(catalog) now = {};
     const int rc = catalog_read(backups, &now);
     const struct run *found = rc == 0 ? catalog_find(&now, run->id) : NULL;
     *is_unlisted =
         found == NULL || !(run->is_unlisted ? found->has[RUN_INDEX] : run_is_backup(found));
-    catalog_finish(&now);
     return rc;
 }

@@ -57,8 +57,7 @@ struct destination {
     char shown[CONFIG_PATH_BYTES_MAX + 2]; /* what people would put before a key */
 };
 
-[[nodiscard]] int destination_open_dir(const char *path, struct errand *errand,
-                                       struct destination **out);
+[[nodiscard]] struct destination *destination_open_dir(const char *path, struct errand *errand);
 [[nodiscard]] int destination_open_bucket(const struct config_s3 *config, struct errand *errand,
                                           struct destination **out);
 /* Reads a range from another client's bucket into `out`. Errors: those of s3_poll(), the watch's.

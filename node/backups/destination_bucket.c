@@ -145,7 +145,7 @@ static int start_removal(struct s3 *s3, struct calls *calls, struct transfer *it
 static int run(struct destination *destination, struct batch *batch,
                int (*start)(struct s3 *s3, struct calls *calls, struct transfer *item))
 {
-    struct calls calls;
+    SCOPED(calls) calls = {.wake_fd = -1};
     int rc = calls_init(&calls, destination->errand);
     for (size_t i = 0; i < batch->count && rc == 0; i++) {
         rc = start(((struct bucket *)destination)->s3, &calls, &batch->items[i]);
@@ -159,7 +159,6 @@ static int run(struct destination *destination, struct batch *batch,
             rc = fail(destination->errand, calls.items[i].s3);
         }
     }
-    calls_finish(&calls);
     return rc;
 }
 
@@ -181,14 +180,13 @@ static int remove_objects(struct destination *destination, struct batch *batch)
 int destination_read_object(struct s3 *s3, struct errand *errand, const char *key, uint64_t offset,
                             uint64_t size, struct buf *out)
 {
-    struct calls calls;
+    SCOPED(calls) calls = {.wake_fd = -1};
     int rc = calls_init(&calls, errand);
     rc = rc == 0 ? start_range(s3, &calls, key, offset, size, out) : rc;
     rc = rc == 0 ? calls_wait(&calls) : rc;
     if (rc == 0 && s3_poll(calls.items[0].s3) != 0) {
         rc = errand_fail(errand, s3_poll(calls.items[0].s3), "%s", s3_error(calls.items[0].s3));
     }
-    calls_finish(&calls);
     return rc;
 }
 

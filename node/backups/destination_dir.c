@@ -281,7 +281,7 @@ static void close_dir(struct destination *destination)
     free(destination);
 }
 
-int destination_open_dir(const char *path, struct errand *errand, struct destination **out)
+struct destination *destination_open_dir(const char *path, struct errand *errand)
 {
     static const struct destination_ops ops = {.put = put,
                                                .get = get,
@@ -294,6 +294,5 @@ int destination_open_dir(const char *path, struct errand *errand, struct destina
     *dir = (struct dir){.base = {.ops = &ops, .errand = errand}, .lock_fd = -1};
     (void)snprintf(dir->base.shown, sizeof(dir->base.shown), "%s%s", path,
                    path[strlen(path) - 1] == '/' ? "" : "/");
-    *out = &dir->base;
-    return 0;
+    return &dir->base;
 }

@@ -199,27 +199,27 @@ static int write_end(struct fetch *fetch, const struct run *run, struct backup_i
         .value_count = meta->value_count,
         .state_hash = fetch->index.head.state_hash,
     };
-    struct snapshot_manifest manifest = {.index = info.index, .term = info.term};
+    SCOPED(snapshot_manifest) manifest = {.index = info.index, .term = info.term};
     random_bytes(&manifest.id, sizeof(manifest.id));
     memcpy(info.cluster_id, meta->cluster_id, sizeof(info.cluster_id));
     memcpy(manifest.cluster_id, meta->cluster_id, sizeof(manifest.cluster_id));
     SCOPED(buf) end = {};
     int rc = measure(fetch, &manifest);
-    if (rc == 0) {
-        backup_append_end(&info, &manifest, &end);
-        rc = buf_failed(&end) ? ERR_NOMEM : append(fetch, buf_bytes(&end));
+    if (rc != 0) {
+        return rc;
     }
+    backup_append_end(&info, &manifest, &end);
+    rc = buf_failed(&end) ? ERR_NOMEM : append(fetch, buf_bytes(&end));
     if (rc == 0) {
         *out = info;
     }
-    snapshot_manifest_finish(&manifest);
     return rc;
 }
 
 static int find_backup(struct fetch *fetch, const char *id, struct run *out)
 {
     struct backups *backups = fetch->backups;
-    struct catalog catalog = {0};
+    SCOPED(catalog) catalog = {};
     uint64_t wanted = 0;
     int rc = index_read_catalog(backups, &catalog);
     const bool is_id = strlen(id) == BACKUPS_ID_BYTES - 1 && run_read_id(id, &wanted);
@@ -236,7 +236,6 @@ static int find_backup(struct fetch *fetch, const char *id, struct run *out)
             &backups->errand, rc,
             "the index of backup %s is missing or damaged, which -skip-damaged cannot skip", id);
     }
-    catalog_finish(&catalog);
     return rc;
 }
 

@@ -24,31 +24,31 @@ static int note_chunk(void *context, struct chunk *chunk, int rc, struct bytes c
 static int read_backup(struct search *search, const struct run *run)
 {
     struct errand *errand = &search->backups->errand;
-    struct index index = {0};
-    size_t unread = 0;
-    int rc = index_read(search->backups, run, &index);
+    SCOPED(index) index = {};
+    const int rc = index_read(search->backups, run, &index);
     errand->done = errand->total = 0;
-    for (size_t i = 0; rc == 0 && i < index.chunks.count; i++) {
+    if (rc != 0) {
+        return rc;
+    }
+    size_t unread = 0;
+    for (size_t i = 0; i < index.chunks.count; i++) {
         const struct chunk *stored = chunks_find(&search->stock, &index.chunks.items[i]);
         if (stored == NULL || stored->stored_size == 0) {
-            rc = ERR_CORRUPT;
-        } else if (!stored->is_marked) {
+            return ERR_CORRUPT;
+        }
+        if (!stored->is_marked) {
             errand->total += index.chunks.items[i].size;
             index.chunks.items[unread++] = index.chunks.items[i];
         }
     }
-    if (rc == 0) {
-        rc = chunks_read(search->backups, index.chunks.items, unread, &search->stock, note_chunk,
-                         search);
-    }
-    index_finish(&index);
-    return rc;
+    return chunks_read(search->backups, index.chunks.items, unread, &search->stock, note_chunk,
+                       search);
 }
 
 int fetch_find_intact(struct fetch *fetch, uint64_t except, uint64_t *out)
 {
     struct search search = {.backups = fetch->backups};
-    struct catalog catalog = {0};
+    SCOPED(catalog) catalog = {};
     int rc = catalog_read(fetch->backups, &catalog);
     rc = rc == 0 ? chunks_list(fetch->backups, &search.stock) : rc;
     if (rc == 0 && fetch->damaged != NULL) {
@@ -65,6 +65,5 @@ int fetch_find_intact(struct fetch *fetch, uint64_t except, uint64_t *out)
         }
     }
     chunks_finish(&search.stock);
-    catalog_finish(&catalog);
     return rc;
 }

@@ -39,10 +39,9 @@ static int take_chunk(void *context, struct chunk *chunk, int rc, struct bytes c
 /* Without its index, all of it is unknown. */
 static int read_backup(struct backups *backups, const struct run *run, struct reading *reading)
 {
-    struct index index = {0};
+    SCOPED(index) index = {};
     int rc = index_read(backups, run, &index);
     if (rc == ERR_CORRUPT) {
-        index_finish(&index);
         reading->is_damaged = true;
         later_skip_rows(&reading->later);
         return later_complete(&reading->later);
@@ -53,14 +52,13 @@ static int read_backup(struct backups *backups, const struct run *run, struct re
     }
     reading->later.meta = index.head.meta;
     rc = rc == 0 ? chunks_read(backups, index.chunks.items, count, NULL, take_chunk, reading) : rc;
-    index_finish(&index);
     return rc == 0 ? later_complete(&reading->later) : rc;
 }
 
 /* Reads the later backups, newest first, up to one that has all its records. */
 static int read_later(struct backups *backups, const struct run *fetched, struct readings *out)
 {
-    struct catalog catalog = {0};
+    SCOPED(catalog) catalog = {};
     int rc = index_read_catalog(backups, &catalog);
     bool is_enough = false;
     for (size_t i = catalog.count; rc == 0 && !is_enough && i-- > 0;) {
@@ -79,11 +77,10 @@ static int read_later(struct backups *backups, const struct run *fetched, struct
         }
         is_enough = reading->later.gaps.size == 0 || out->is_pruned || out->count == READINGS_MAX;
     }
-    catalog_finish(&catalog);
     return rc;
 }
 
-static void finish_readings(struct readings *readings)
+static void readings_finish(struct readings *readings)
 {
     for (size_t i = 0; i < readings->count; i++) {
         later_finish(&readings->items[i].later);
@@ -119,31 +116,31 @@ static int change_store(struct fetch *fetch, struct readings *readings,
 int fetch_carry_restrictions(struct fetch *fetch, const struct run *run,
                              const struct carry_options *options)
 {
-    struct readings readings = {.is_pruned = true};
-    int rc = 0;
-    for (int i = 0; rc == 0 && readings.is_pruned && i < ATTEMPTS_MAX; i++) {
-        finish_readings(&readings);
-        rc = read_later(fetch->backups, run, &readings);
+    SCOPED(readings) readings = {.is_pruned = true};
+    for (int i = 0; readings.is_pruned && i < ATTEMPTS_MAX; i++) {
+        readings_finish(&readings);
+        const int rc = read_later(fetch->backups, run, &readings);
+        if (rc != 0) {
+            return rc;
+        }
     }
-    if (rc == 0 && readings.count > 0) {
-        rc = change_store(fetch, &readings, options);
+    const int rc = readings.count > 0 ? change_store(fetch, &readings, options) : 0;
+    if (rc != 0) {
         /* ERR_CORRUPT would pass for damage of the backup. */
-        rc = rc == 0 ? 0
-                     : errand_fail(&fetch->backups->errand, rc == ERR_CORRUPT ? ERR_INVALID : rc,
-                                   "the newest backup's restrictions cannot be applied: %s; "
-                                   "-as-it-was leaves them out",
-                                   error_text(rc));
+        return errand_fail(&fetch->backups->errand, rc == ERR_CORRUPT ? ERR_INVALID : rc,
+                           "the newest backup's restrictions cannot be applied: %s; "
+                           "-as-it-was leaves them out",
+                           error_text(rc));
     }
     bool is_incomplete = false;
     for (size_t i = 0; i < readings.count; i++) {
         is_incomplete |= readings.items[i].later.is_incomplete;
     }
-    if (rc == 0 && is_incomplete) {
+    if (is_incomplete) {
         const struct bytes text = bytes_of_text("the newest backup is damaged, so restrictions may "
                                                 "be missing: repeat the latest after the restore");
         options->report(options->context,
                         &(struct restriction){"damaged", text, .is_warning = true});
     }
-    finish_readings(&readings);
-    return rc;
+    return 0;
 }

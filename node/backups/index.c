@@ -114,10 +114,9 @@ int index_decode(struct bytes data, struct index *out)
 
 static int read_with_date(struct backups *backups, struct run *run, struct index *out)
 {
-    struct buf data = {0};
+    SCOPED(buf) data = {};
     int rc = part_read_with_date(backups, run, RUN_INDEX, &data);
     rc = rc == 0 ? index_decode(buf_bytes(&data), out) : rc;
-    buf_finish(&data);
     if (rc == ERR_VERSION) {
         return errand_fail(&backups->errand, rc,
                            "backup %s has a newer format; use a newer version",
@@ -136,7 +135,7 @@ int index_read(struct backups *backups, const struct run *run, struct index *out
 int index_recover_run(struct backups *backups, struct run *run)
 {
     struct run found = *run;
-    struct index index = {0};
+    SCOPED(index) index = {};
     const int rc = read_with_date(backups, &found, &index);
     if (rc == 0) {
         found.log_index = index.head.meta.applied_index;
@@ -144,7 +143,6 @@ int index_recover_run(struct backups *backups, struct run *run)
         found.has[RUN_CLAIM] = found.has[RUN_DONE] = found.is_unlisted = true;
         *run = found;
     }
-    index_finish(&index);
     return rc == ERR_CORRUPT ? 0 : rc;
 }
 

@@ -140,13 +140,12 @@ int backups_keep_only_later(struct backups *backups, const struct backups_keep *
                             int64_t unix_ms, bool *out)
 {
     series_begin(backups);
-    struct catalog catalog = {0};
+    SCOPED(catalog) catalog = {};
     const int rc = catalog_read(backups, &catalog);
     if (rc == 0) {
         const struct run *own = catalog_find(&catalog, run_id_of(keep->own_id));
         *out = own != NULL &&
                keeps_only_later(&(struct view){&catalog, own->history, true, true}, keep, unix_ms);
     }
-    catalog_finish(&catalog);
     return series_end(backups, rc);
 }

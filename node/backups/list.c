@@ -9,10 +9,9 @@ enum origins { ORIGINS_NONE, ORIGINS_OF_HEADS, ORIGINS_ALL };
 
 static int count_messages(struct backups *backups, const struct run *run, uint64_t *out)
 {
-    struct index index = {0};
+    SCOPED(index) index = {};
     const int rc = index_read(backups, run, &index);
     *out = rc == 0 ? index.head.meta.message_count : 0;
-    index_finish(&index);
     return rc == ERR_CORRUPT ? 0 : rc;
 }
 
@@ -51,23 +50,21 @@ static int list(struct backups *backups, enum origins origins, struct backups_en
 {
     series_begin(backups);
     backups->accepts_unencrypted = true;
-    struct catalog catalog = {0};
-    struct backups_entry *entries = NULL;
-    size_t found = 0;
+    SCOPED(catalog) catalog = {};
     int rc = index_read_catalog(backups, &catalog);
-    if (rc == 0) {
-        entries = calloc(catalog.count + 1, sizeof(*entries));
-        rc =
-            entries != NULL ? describe_all(backups, &catalog, origins, entries, &found) : ERR_NOMEM;
+    if (rc != 0) {
+        return series_end(backups, rc);
     }
-    if (rc == 0) {
-        *out = entries;
-        *count = found;
-    } else {
+    struct backups_entry *entries = calloc(catalog.count + 1, sizeof(*entries));
+    size_t found = 0;
+    rc = entries != NULL ? describe_all(backups, &catalog, origins, entries, &found) : ERR_NOMEM;
+    if (rc != 0) {
         free(entries);
+        return series_end(backups, rc);
     }
-    catalog_finish(&catalog);
-    return series_end(backups, rc);
+    *out = entries;
+    *count = found;
+    return 0;
 }
 
 int backups_list(struct backups *backups, struct backups_entry **out, size_t *count)
@@ -93,12 +90,11 @@ static int find_lineage(struct backups *backups, const struct catalog *catalog, 
             *out = run->state_hash;
             return 0;
         }
-        struct index index = {0};
+        SCOPED(index) index = {};
         rc = index_read(backups, run, &index);
         if (rc == 0) {
             *out = index_lineage(&index);
         }
-        index_finish(&index);
         if (rc != ERR_CORRUPT && rc != ERR_ACCESS) {
             break;
         }
@@ -110,11 +106,7 @@ int backups_read_lineage(struct backups *backups, uint64_t *out)
 {
     series_begin(backups);
     backups->accepts_unencrypted = true;
-    struct catalog catalog = {0};
-    int rc = catalog_read(backups, &catalog);
-    if (rc == 0) {
-        rc = find_lineage(backups, &catalog, out);
-    }
-    catalog_finish(&catalog);
-    return series_end(backups, rc);
+    SCOPED(catalog) catalog = {};
+    const int rc = catalog_read(backups, &catalog);
+    return series_end(backups, rc == 0 ? find_lineage(backups, &catalog, out) : rc);
 }

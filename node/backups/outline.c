@@ -1,6 +1,7 @@
 #include "backups/outline.h"
 
 #include "base/array.h"
+#include "base/memory.h"
 
 int outline_add(struct backups_outline *outline, struct span span, struct bytes place)
 {
@@ -18,8 +19,8 @@ int outline_add(struct backups_outline *outline, struct span span, struct bytes 
 
 int outline_create_blank(struct backups_outline **out)
 {
-    *out = calloc(1, sizeof(**out));
-    int rc = *out != NULL ? 0 : ERR_NOMEM;
+    *out = NEW(struct backups_outline);
+    int rc = 0;
     for (uint8_t part = STORE_DUMP_CHANNEL; rc == 0 && part <= STORE_DUMP_SPARES; part++) {
         rc = outline_add(*out, (struct span){0}, (struct bytes){&part, 1});
     }

@@ -45,7 +45,7 @@ static void find_horizon(struct prune *prune)
 static int mark_needed(struct prune *prune, size_t place)
 {
     const struct run *run = &prune->catalog.runs[place];
-    struct index index = {0};
+    SCOPED(index) index = {};
     int rc = index_read(prune->backups, run, &index);
     for (size_t i = 0; rc == 0 && i < index.chunks.count; i++) {
         struct chunk *stored = chunks_find(&prune->stock, &index.chunks.items[i]);
@@ -53,7 +53,6 @@ static int mark_needed(struct prune *prune, size_t place)
             stored->is_marked = true;
         }
     }
-    index_finish(&index);
     if (rc != ERR_CORRUPT) {
         return rc == 0 ? errand_look(&prune->backups->errand) : rc;
     }

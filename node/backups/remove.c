@@ -19,7 +19,7 @@ struct removal {
 static int remove_backups(struct removal *removal, bool keeps_newest)
 {
     struct backups *backups = removal->backups;
-    struct catalog catalog = {0};
+    SCOPED(catalog) catalog = {};
     int rc = catalog_read(backups, &catalog);
     const struct run *kept = rc == 0 && keeps_newest ? catalog_newest(&catalog) : NULL;
     for (size_t i = 0; rc == 0 && i < catalog.count; i++) {
@@ -36,7 +36,6 @@ static int remove_backups(struct removal *removal, bool keeps_newest)
     if (rc == 0 && kept != NULL && run_mark(backups, kept, RUN_DAMAGED) != 0) {
         backups->errand.error[0] = '\0'; /* a full destination must not prevent the removal */
     }
-    catalog_finish(&catalog);
     return rc;
 }
 

@@ -14,7 +14,8 @@ static int open_destination(const struct config_backups *config, struct errand *
                             struct destination **out)
 {
     if (config->dir[0] != '\0') {
-        return destination_open_dir(config->dir, errand, out);
+        *out = destination_open_dir(config->dir, errand);
+        return 0;
     }
     if (config->s3.endpoint[0] != '\0') {
         return destination_open_bucket(&config->s3, errand, out);

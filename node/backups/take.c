@@ -57,16 +57,12 @@ static uint64_t newest_id(const struct catalog *catalog)
 /* The new manifest must not omit a backup that has vanished. */
 static int read_whole_catalog(struct backups *backups, struct catalog *catalog)
 {
-    struct manifest manifest = {0};
+    SCOPED(manifest) manifest = {};
     int rc = catalog_read(backups, catalog);
     if (rc == 0) {
         rc = manifest_read(backups, catalog, &manifest);
     }
-    if (rc == 0) {
-        rc = manifest_relist(backups, &manifest, catalog);
-    }
-    manifest_finish(&manifest);
-    return rc;
+    return rc == 0 ? manifest_relist(backups, &manifest, catalog) : rc;
 }
 
 /* If the base is still the newest after the claim is written, then whoever prunes it later sees the

@@ -126,7 +126,7 @@ static int complete_mark(struct verify *verify, const struct run *run, enum run_
 
 static int look_for_missing(struct verify *verify, const struct run *run)
 {
-    struct index index = {0};
+    SCOPED(index) index = {};
     const int rc = index_read(verify->backups, run, &index);
     for (size_t i = 0; rc == 0 && i < index.chunks.count; i++) {
         struct chunk *stored = chunks_find(&verify->stock, &index.chunks.items[i]);
@@ -135,7 +135,6 @@ static int look_for_missing(struct verify *verify, const struct run *run)
             stored->is_marked = true; /* until it is read */
         }
     }
-    index_finish(&index);
     verify->has_suspicion |= rc == ERR_CORRUPT;
     return rc == 0 || rc == ERR_CORRUPT ? errand_look(&verify->backups->errand) : rc;
 }
@@ -177,7 +176,7 @@ static void report_vanished(struct verify *verify, uint64_t run_id)
 static int relist_vanished(struct verify *verify)
 {
     struct backups *backups = verify->backups;
-    struct manifest manifest;
+    SCOPED(manifest) manifest = {};
     int rc = manifest_read(backups, &verify->catalog, &manifest);
     if (rc != 0) {
         return rc;
@@ -196,7 +195,6 @@ static int relist_vanished(struct verify *verify)
         }
     }
     rc = manifest_relist(backups, &manifest, &verify->catalog);
-    manifest_finish(&manifest);
     if (rc != 0) {
         verify->result.backup_count = verify->result.damaged_count = verify->result.vanished_count;
     }
@@ -238,7 +236,7 @@ static int note_chunk(void *context, struct chunk *chunk, int rc, struct bytes c
 static int read_chunks(struct verify *verify, bool only_marked)
 {
     const struct run *newest = catalog_newest(&verify->catalog);
-    struct chunks wanted = {0};
+    SCOPED(chunks) wanted = {};
     int rc = 0;
     for (size_t i = 0; newest != NULL && i < verify->stock.count && rc == 0; i++) {
         const struct chunk *chunk = &verify->stock.items[i];
@@ -249,11 +247,9 @@ static int read_chunks(struct verify *verify, bool only_marked)
         }
     }
     verify->has_suspicion |= only_marked && wanted.count > 0;
-    if (rc == 0) {
-        rc = chunks_read(verify->backups, wanted.items, wanted.count, NULL, note_chunk, verify);
-    }
-    chunks_finish(&wanted);
-    return rc;
+    return rc == 0
+               ? chunks_read(verify->backups, wanted.items, wanted.count, NULL, note_chunk, verify)
+               : rc;
 }
 
 /* Errors: ERR_NOT_FOUND (`from` is damaged too). */
@@ -268,14 +264,11 @@ static int copy_chunk(struct backups *backups, const struct chunk *from, const c
         rc = series_get(backups, key, from->stored_size, &object);
         rc = rc == 0 ? chunk_open(backups->key, from, &object, &contents) : rc;
     }
-    rc = rc == ERR_CORRUPT ? ERR_NOT_FOUND : rc;
-    if (rc == 0) {
-        rc = key_encrypt(backups->key, &object);
+    if (rc != 0) {
+        return rc == ERR_CORRUPT ? ERR_NOT_FOUND : rc;
     }
-    if (rc == 0) {
-        rc = series_put_checked(backups, to, buf_bytes(&object));
-    }
-    return rc;
+    rc = key_encrypt(backups->key, &object);
+    return rc == 0 ? series_put_checked(backups, to, buf_bytes(&object)) : rc;
 }
 
 /* A run whose base lacks a chunk stores it under its own name. Errors: ERR_NOT_FOUND. */
@@ -312,7 +305,7 @@ struct damage {
 static int find_damage(struct verify *verify, const struct run *run, bool is_new,
                        struct damage *out)
 {
-    struct index index = {0};
+    SCOPED(index) index = {};
     int rc = index_read(verify->backups, run, &index);
     const size_t count = rc == 0 ? index.chunks.count : 0;
     if (rc == ERR_CORRUPT) {
@@ -334,7 +327,6 @@ static int find_damage(struct verify *verify, const struct run *run, bool is_new
         }
         rc = rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    index_finish(&index);
     return rc == 0 ? errand_look(&verify->backups->errand) : rc;
 }
 
@@ -380,7 +372,7 @@ static int judge_run(struct verify *verify, const struct run *run, const struct 
 /* The second round marks the backups that were built on the damage meanwhile. */
 static int judge(struct verify *verify, bool is_first_round)
 {
-    struct catalog now = {0};
+    SCOPED(catalog) now = {};
     int rc = catalog_read(verify->backups, &now);
     for (size_t i = 0; i < now.count && rc == 0; i++) {
         const struct run *run = &now.runs[i];
@@ -389,7 +381,6 @@ static int judge(struct verify *verify, bool is_first_round)
             rc = judge_run(verify, run, is_first_round ? before : NULL);
         }
     }
-    catalog_finish(&now);
     return rc;
 }
 

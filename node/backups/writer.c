@@ -27,7 +27,7 @@ static uint64_t digest_of(const struct chunks *chunks)
 /* Without the base's index everything is sent again. */
 static int read_base(struct writer *writer, const struct run *base)
 {
-    struct index index = {0};
+    SCOPED(index) index = {};
     const int rc = index_read(writer->backups, base, &index);
     writer->base = base->id;
     writer->is_base_suspect = base->has[RUN_DAMAGED];
@@ -38,7 +38,6 @@ static int read_base(struct writer *writer, const struct run *base)
         index.chunks = (struct chunks){0};
         qsort(writer->known.items, writer->known.count, sizeof(struct chunk), compare_sources);
     }
-    index_finish(&index);
     return rc == ERR_CORRUPT ? 0 : rc;
 }
 
@@ -276,7 +275,6 @@ int writer_add_piece(struct writer *writer, const uint8_t source[CHUNK_HASH_BYTE
     key_digest(writer->backups->key, KEY_FOR_CHUNKS, (struct bytes){0}, contents, chunk.hash);
     memcpy(chunk.source, source, sizeof(chunk.source));
     SCOPED(buf) frame = {};
-    int rc = writer_compress(writer, contents, &frame);
-    rc = rc == 0 ? add(writer, chunk, buf_bytes(&frame)) : rc;
-    return rc;
+    const int rc = writer_compress(writer, contents, &frame);
+    return rc == 0 ? add(writer, chunk, buf_bytes(&frame)) : rc;
 }

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "chat/files/bucket.h"
 #include "chat/records/record_types.h"
 
@@ -216,11 +217,8 @@ int writer_read_store(struct writer *writer, struct source_read *read)
     const struct backups_source *source = read->source;
     struct cutter cutter = {.writer = writer,
                             .old = *source->outline,
-                            .new = calloc(1, sizeof(*cutter.new)),
+                            .new = NEW(struct backups_outline),
                             .bucket_key = RECORD_KEY(bucket_record)};
-    if (cutter.new == NULL) {
-        return ERR_NOMEM;
-    }
     int rc = 0;
     if (cutter.old != NULL && llabs(source->unix_ms - cutter.old->whole_ms) < WHOLE_EVERY_MS) {
         cutter.new->whole_ms = cutter.old->whole_ms;
