@@ -123,15 +123,26 @@ static int write_identity(const struct init *init, const struct init_node *node,
         .alt_names = buf_text(&names),
         .usages = authorities[authority].usages,
     };
-    struct init_pair pair = {0};
+    SCOPED(init_pair) pair = {};
     int code = init_pair_issue(ca, &request, &pair);
     if (code == 0) {
         code = write_pair(init, node->name, authorities[authority].cert, authorities[authority].key,
                           &pair);
     }
-    init_pair_finish(&pair);
     return code != 0 ? code
                      : write_certificate(init, node->name, authorities[authority].ca_copy, ca);
+}
+
+/* Writes no file if there are no contents. */
+static int write_copy(const struct init *init, const char *folder, const char *file,
+                      const struct buf *contents)
+{
+    struct buf text = {0};
+    if (contents->size == 0) {
+        return 0;
+    }
+    buf_append(&text, contents->data, contents->size);
+    return init_stage_write(&init->stage, folder, file, &text);
 }
 
 static int write_acme_files(const struct init *init, const char *folder, const char *key,
@@ -140,15 +151,10 @@ static int write_acme_files(const struct init *init, const char *folder, const c
     struct buf text = {0};
     init_pair_append_key(&init->acme_account, &text);
     int code = init_stage_write(&init->stage, folder, key, &text);
-    if (code == 0 && init->cluster.acme.has_ca) {
-        buf_append(&text, init->acme_ca.data, init->acme_ca.size);
-        code = init_stage_write(&init->stage, folder, ca, &text);
+    if (code == 0) {
+        code = write_copy(init, folder, ca, &init->acme_ca);
     }
-    if (code == 0 && init->acme_eab_key.size > 0) {
-        buf_append(&text, init->acme_eab_key.data, init->acme_eab_key.size);
-        code = init_stage_write(&init->stage, folder, eab_key, &text);
-    }
-    return code;
+    return code != 0 ? code : write_copy(init, folder, eab_key, &init->acme_eab_key);
 }
 
 /* Browsers need no CA of ours if the nodes order their certificates. */
@@ -158,14 +164,10 @@ static int write_browser_ca(const struct init *init)
         return 0;
     }
     SCOPED(buf) constraints = {};
-    struct init_pair pair = {0};
+    SCOPED(init_pair) pair = {};
     init_constraints_append(&init->cluster, &constraints);
-    int code = init_pair_constrain(&init->cas[FOR_CLIENTS], buf_text(&constraints), &pair);
-    if (code == 0) {
-        code = write_certificate(init, "", INIT_BROWSER_CA_FILE, &pair);
-    }
-    init_pair_finish(&pair);
-    return code;
+    const int code = init_pair_constrain(&init->cas[FOR_CLIENTS], buf_text(&constraints), &pair);
+    return code != 0 ? code : write_certificate(init, "", INIT_BROWSER_CA_FILE, &pair);
 }
 
 static int replace_browser_ca(const struct init *init)
@@ -181,9 +183,7 @@ static int write_config(struct init *init, const struct init_node *node)
     struct init_inherit *inherit = &init->inherit;
     const bool has_acme =
         init->cluster.acme.is_on && (inherit->source == NULL || inherit->has_acme);
-    SCOPED(buf) backups = {};
-    SCOPED(buf) own = {};
-    SCOPED(buf) text = {};
+    SCOPED(buf) backups = {}, own = {}, text = {};
     if (!inherit->has_backup_bucket) {
         init_backups_append(&init->backups, node, &backups);
     }
@@ -196,8 +196,7 @@ static int write_config(struct init *init, const struct init_node *node)
     } else {
         buf_append(&text, own.data, own.size);
     }
-    code = code != 0 ? code : init_stage_write(&init->stage, node->name, INIT_CONFIG_FILE, &text);
-    return code;
+    return code != 0 ? code : init_stage_write(&init->stage, node->name, INIT_CONFIG_FILE, &text);
 }
 
 static int write_node(struct init *init, const struct init_node *node)
@@ -212,13 +211,12 @@ static int write_node(struct init *init, const struct init_node *node)
         buf_printf(&text, "%s\n", buf_text(&init->setup_code));
         code = init_stage_write(&init->stage, node->name, INIT_SETUP_CODE_FILE, &text);
     }
-    if (code == 0 && init->backups.credentials.size > 0) {
-        buf_append(&text, init->backups.credentials.data, init->backups.credentials.size);
-        code = init_stage_write(&init->stage, node->name, INIT_BACKUP_CREDENTIALS_FILE, &text);
+    if (code == 0) {
+        code =
+            write_copy(init, node->name, INIT_BACKUP_CREDENTIALS_FILE, &init->backups.credentials);
     }
-    if (code == 0 && init->backups.key.size > 0) {
-        buf_append(&text, init->backups.key.data, init->backups.key.size);
-        code = init_stage_write(&init->stage, node->name, INIT_BACKUP_KEY_FILE, &text);
+    if (code == 0) {
+        code = write_copy(init, node->name, INIT_BACKUP_KEY_FILE, &init->backups.key);
     }
     if (code == 0 && init->cluster.acme.is_on && init->inherit.source == NULL) {
         code = write_acme_files(init, node->name, INIT_ACME_KEY_FILE, INIT_ACME_CA_FILE,
@@ -298,7 +296,7 @@ static int stage_renewal(const struct init *init, const char *folder, enum autho
 {
     char path[PATH_MAX];
     const char *file = authorities[authority].cert;
-    struct init_pair pair = {0};
+    SCOPED(init_pair) pair = {};
     int code = init_pair_read_certificate(init_path(path, init->directory, folder, file), &pair);
     if (code == 0 && !init_pair_is_issued_by(&pair, &init->cas[authority])) {
         complain("%s is not renewed: another CA issued it, so renew it there", path);
@@ -307,7 +305,6 @@ static int stage_renewal(const struct init *init, const char *folder, enum autho
         code = code != 0 ? code : write_certificate(init, folder, file, &pair);
         *is_staged = code == 0;
     }
-    init_pair_finish(&pair);
     return code;
 }
 

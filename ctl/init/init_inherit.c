@@ -218,11 +218,10 @@ static int copy_file(const struct heir *heir, const char *path, const char *name
         return fail_to_read(path, errno);
     }
     char error[CONFIG_ERROR_BYTES_MAX];
-    struct buf bytes = {0};
+    SCOPED(buf) bytes = {};
     const int rc = text_file_read_bytes(fd, path, FILE_BYTES_MAX, &bytes, error, sizeof(error));
     close(fd);
     if (rc != 0) {
-        buf_finish(&bytes);
         complain("%s", error);
         return EXIT_REFUSED;
     }

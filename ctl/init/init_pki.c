@@ -171,7 +171,7 @@ void init_pair_format_expiry(const struct init_pair *ca, char out[static INIT_DA
 static int read_part(const char *path, bool is_key, struct init_pair *out)
 {
     char error[ERROR_BYTES_MAX];
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     int rc = is_key ? pem_file_read_private_key(path, &text, error, sizeof(error))
                     : pem_file_read_certificates(path, &text, error, sizeof(error));
     BIO *bio = rc == 0 ? BIO_new_mem_buf(text.data, (int)text.size) : NULL;
@@ -179,7 +179,6 @@ static int read_part(const char *path, bool is_key, struct init_pair *out)
         bio != NULL && (is_key ? PEM_read_bio_PrivateKey(bio, &out->key, NULL, NULL) != NULL
                                : PEM_read_bio_X509(bio, &out->certificate, NULL, NULL) != NULL);
     BIO_free(bio);
-    buf_finish(&text);
     if (rc != 0) {
         complain("%s", error);
     } else if (!is_read) {

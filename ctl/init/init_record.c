@@ -72,8 +72,7 @@ static int read_record(const char *path, const char *folder, struct init_cluster
     const char *node;
     const char *san;
     int is_in_place;
-    json_t *record = json_load_file(path, 0, &error);
-    int code = EXIT_REFUSED;
+    json_auto_t *record = json_load_file(path, 0, &error);
     if (record == NULL || json_unpack_ex(record, &error, 0, "{s:s, s:b, s:s}", "node", &node,
                                          "inPlace", &is_in_place, "san", &san) != 0) {
         complain("%s: %s; restore it from the node's host", path, error.text);
@@ -85,10 +84,9 @@ static int read_record(const char *path, const char *folder, struct init_cluster
                (san[0] != '\0' && init_cluster_add_sans(cluster, san) != 0)) {
         complain("%s is invalid; restore it from the node's host", path);
     } else {
-        code = 0;
+        return 0;
     }
-    json_decref(record);
-    return code;
+    return EXIT_REFUSED;
 }
 
 static int could_be_node(const struct dirent *entry)
