@@ -3,6 +3,7 @@
 
 #include "backups/backup_status.h"
 #include "backups/backups.h"
+#include "base/proto_builder.h"
 #include "cli/complain.h"
 #include "cli/output.h"
 #include "cluster/statuses.h"
@@ -44,23 +45,18 @@ static int take_at(struct request *request, size_t index, const char *node)
     const struct arguments *arguments = request->arguments;
     Raftogram__V1__TakeBackupRequest message = RAFTOGRAM__V1__TAKE_BACKUP_REQUEST__INIT;
     message.take_ownership = request->takes_ownership;
-    const struct cluster_call call = {
-        .path = "/raftogram.v1.Cluster/TakeBackup",
-        .request = &message.base,
-        .response = &raftogram__v1__take_backup_response__descriptor,
-    };
+    const struct cluster_call call = {.method = "TakeBackup", .request = &message.base};
     struct answer answer = {0};
-    ProtobufCMessage *response = cluster_call_at(
+    SCOPED_PROTO Raftogram__V1__TakeBackupResponse *taken = cluster_call_at(
         request->cluster, index, &call,
         arguments->has_timeout ? arguments->timeout_ms : BACKUP_TIMEOUT_MS, &answer);
-    if (response == NULL) {
+    if (taken == NULL) {
         return report_failure(node, &answer);
     }
-    const Raftogram__V1__TakeBackupResponse *taken = (const void *)response;
     (void)snprintf(request->ids[index], sizeof(request->ids[index]), "%s", taken->backup_id);
     if (arguments->is_json) {
         if (request->json.size == 0) {
-            json_encode(response, JSON_NAMES_CAMEL, &request->json);
+            json_encode(&taken->base, JSON_NAMES_CAMEL, &request->json);
         }
     } else if (taken->is_unchanged) {
         printf("%s: nothing has changed since backup %s\n", node, taken->backup_id);
@@ -69,7 +65,6 @@ static int take_at(struct request *request, size_t index, const char *node)
                taken->stored_bytes);
     }
     (void)fflush(stdout);
-    protobuf_c_message_free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 

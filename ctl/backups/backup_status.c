@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/cluster.h"
 #include "base/hex.h"
+#include "base/proto_builder.h"
 #include "cli/complain.h"
 #include "cli/output.h"
 #include "cli/text.h"
@@ -155,27 +156,18 @@ void backup_status_print(const Raftogram__V1__StatusResponse *const *statuses, s
 
 int backup_series(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__StatusRequest request = RAFTOGRAM__V1__STATUS_REQUEST__INIT;
-    Raftogram__V1__StatusResponse *status;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = "/raftogram.v1.Cluster/Status",
-        .request = &request.base,
-        .response = &raftogram__v1__status_response__descriptor,
-    };
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&status);
+    SCOPED_PROTO Raftogram__V1__StatusResponse *status = NULL;
+    const int code = CLUSTER_CALL(cluster, CALL_READ, "Status", NULL, &status);
     if (code != 0) {
         return code;
     }
     const bool is_encrypted = status->backups != NULL && status->backups->is_encrypted;
     const char *name = is_encrypted ? status->backups->series : status->cluster_id;
     uint8_t id[CLUSTER_ID_BYTES];
-    if (hex_read(name, sizeof(id), id)) {
-        printf(arguments->is_json ? "{\"series\":\"%s\"}\n" : "%s\n", name);
-    } else {
+    if (!hex_read(name, sizeof(id), id)) {
         complain("the node has no series yet; raftogramctl status shows why");
-        code = EXIT_REFUSED;
+        return EXIT_REFUSED;
     }
-    raftogram__v1__status_response__free_unpacked(status, NULL);
-    return code;
+    printf(arguments->is_json ? "{\"series\":\"%s\"}\n" : "%s\n", name);
+    return EXIT_DONE;
 }

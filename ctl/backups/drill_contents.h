@@ -13,6 +13,6 @@ struct drill_contents {
 
 /* Names the first lost files and findings on stderr. Returns false, after a message, if it could
  * not finish. */
-bool drill_contents_check(struct backup_file *backup, struct drill_contents *out);
+[[nodiscard]] bool drill_contents_check(struct backup_file *backup, struct drill_contents *out);
 
 #endif

@@ -20,10 +20,10 @@ struct drill_folder {
 };
 
 /* Forks, so no thread may be running. */
-bool drill_folder_open(struct drill_folder *folder);
+[[nodiscard]] bool drill_folder_open(struct drill_folder *folder);
 /* Checks that `bytes` more leave enough of the disk to others. */
-bool drill_folder_check_space(const struct drill_folder *folder, uint64_t bytes);
+[[nodiscard]] bool drill_folder_check_space(const struct drill_folder *folder, uint64_t bytes);
 /* Removes it. All other children must have ended. */
-bool drill_folder_close(struct drill_folder *folder);
+[[nodiscard]] bool drill_folder_close(struct drill_folder *folder);
 
 #endif

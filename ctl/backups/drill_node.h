@@ -10,9 +10,9 @@
 #define DRILL_NODE_BYTES (UINT64_C(32) << 20) /* a node's log and reserve */
 
 /* Checks that the program is there, and knows the flag. */
-bool drill_node_check_program(const struct drill_folder *folder);
+[[nodiscard]] bool drill_node_check_program(const struct drill_folder *folder);
 /* Restores the folder's backup, starts a single voter on it, waits until that is ready, and stops
  * it. Of `real`, the node gets only the limits that decide whether the data opens. */
-bool drill_node_run(const struct drill_folder *folder, const struct config *real);
+[[nodiscard]] bool drill_node_run(const struct drill_folder *folder, const struct config *real);
 
 #endif

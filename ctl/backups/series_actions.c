@@ -81,12 +81,11 @@ static void add_row(struct table *table, const struct backups_entry *entry, size
 static void print_table(const struct series_session *session)
 {
     static const char *const headers[] = {"ID", "TAKEN", "INDEX", "STATE HASH", "HOST", "NOTE"};
-    struct table table = {.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
+    SCOPED(table) table = {.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
     for (size_t i = 0; i < session->count; i++) {
         add_row(&table, &session->entries[i], history_number(session, &session->entries[i]));
     }
     table_print(&table);
-    table_finish(&table);
     for (size_t i = 0; i < session->all_count; i++) {
         const struct series_info *info = &session->all[i];
         if (info->has_other_key) {

@@ -122,7 +122,7 @@ static int print_result(const char *path, struct fetching *fetching)
         complain("%s", error);
         return EXIT_REFUSED;
     }
-    struct buf members = {0};
+    SCOPED(buf) members = {};
     if ((arguments->options & OPTION(SKIP_DAMAGED)) != 0) {
         buf_printf(&members, "\"lost\":[%s]", buf_text(&fetching->losses.json));
     }
@@ -131,7 +131,6 @@ static int print_result(const char *path, struct fetching *fetching)
                    buf_text(&fetching->restrictions.json));
     }
     backup_print_info(&backup, arguments->is_json, buf_text(&members));
-    buf_finish(&members);
     backup_close(&backup);
     return code != EXIT_DONE ? code : carried_code;
 }

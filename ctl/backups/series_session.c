@@ -91,11 +91,7 @@ static int examine_all(struct series_session *session)
         return series_refuse(session, rc);
     }
     session->all = calloc(count + 1, sizeof(*session->all));
-    if (session->all == NULL) {
-        free(list);
-        complain("%s", error_text(ERR_NOMEM));
-        return EXIT_REFUSED;
-    }
+    require_memory(session->all != NULL);
     for (size_t i = 0; i < count && rc == 0; i++) {
         struct series_info *info = &session->all[session->all_count++];
         info->series = list[i];
@@ -127,7 +123,7 @@ static int choose_by_rank(struct series_session *session)
     for (size_t i = 0; i < session->all_count; i++) {
         best = best == NULL || rank_of(&session->all[i]) > rank_of(best) ? &session->all[i] : best;
     }
-    struct buf found = {0};
+    SCOPED(buf) found = {};
     size_t found_count = 0;
     for (size_t i = 0; i < session->all_count; i++) {
         const struct series_info *info = &session->all[i];
@@ -145,7 +141,6 @@ static int choose_by_rank(struct series_session *session)
                  "running one; choose one with -cluster: %s",
                  buf_text(&found));
     }
-    buf_finish(&found);
     session->chosen = best;
     return found_count > 1 ? EXIT_USAGE : 0;
 }

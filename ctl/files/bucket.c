@@ -3,6 +3,7 @@
 
 #include "accounts/accounts.h"
 #include "base/progress.h"
+#include "base/proto_builder.h"
 #include "chat/files/file.h"
 #include "cli/complain.h"
 #include "cli/output.h"
@@ -59,12 +60,6 @@ int bucket_move(struct cluster *cluster, const struct arguments *arguments)
         complain("file move is followed by s3 or store; see raftogramctl file -h");
         return EXIT_USAGE;
     }
-    const struct cluster_call call = {.kind = CALL_REPEATABLE,
-                                      .path = "/raftogram.v1.Cluster/MoveFiles",
-                                      .reports_retries = true,
-                                      .attempt_ms_min = MOVE_TIMEOUT_MS,
-                                      .request = &request.base,
-                                      .response = &raftogram__v1__move_files_response__descriptor};
     if (!arguments->has_timeout) {
         cluster_set_timeout(cluster, MOVE_TIMEOUT_MS);
     }
@@ -73,13 +68,12 @@ int bucket_move(struct cluster *cluster, const struct arguments *arguments)
     int code;
     progress_begin(&progress, "moving", 0);
     do {
-        ProtobufCMessage *message = NULL;
-        code = cluster_call(cluster, &call, &message);
+        SCOPED_PROTO Raftogram__V1__MoveFilesResponse *response = NULL;
+        code = CLUSTER_CALL(cluster, CALL_REPEATABLE, "MoveFiles", &request.base, &response,
+                            .reports_retries = true, .attempt_ms_min = MOVE_TIMEOUT_MS);
         if (code == 0) {
-            const Raftogram__V1__MoveFilesResponse *response = (const void *)message;
             add(&moved, response);
             (void)snprintf(token, sizeof(token), "%s", response->next_page_token);
-            protobuf_c_message_free_unpacked(message, NULL);
             progress_show(&progress, moved.bytes);
         }
     } while (code == 0 && token[0] != '\0');
@@ -120,13 +114,6 @@ static int verify_rest(struct cluster *cluster, const struct arguments *argument
     Raftogram__V1__VerifyFilesRequest request = RAFTOGRAM__V1__VERIFY_FILES_REQUEST__INIT;
     request.page_token = verified->token;
     request.is_quick = is_quick;
-    const struct cluster_call call = {.kind = CALL_READ,
-                                      .path = "/raftogram.v1.Cluster/VerifyFiles",
-                                      .reports_retries = true,
-                                      .attempt_ms_min = MOVE_TIMEOUT_MS,
-                                      .request = &request.base,
-                                      .response =
-                                          &raftogram__v1__verify_files_response__descriptor};
     if (!arguments->has_timeout) {
         cluster_set_timeout(cluster, MOVE_TIMEOUT_MS);
     }
@@ -134,11 +121,11 @@ static int verify_rest(struct cluster *cluster, const struct arguments *argument
     int code;
     progress_begin(&progress, "verifying", 0);
     do {
-        ProtobufCMessage *message = NULL;
-        code = cluster_call(cluster, &call, &message);
+        SCOPED_PROTO Raftogram__V1__VerifyFilesResponse *page = NULL;
+        code = CLUSTER_CALL(cluster, CALL_READ, "VerifyFiles", &request.base, &page,
+                            .reports_retries = true, .attempt_ms_min = MOVE_TIMEOUT_MS);
         if (code == 0) {
-            add_page(verified, (const void *)message);
-            protobuf_c_message_free_unpacked(message, NULL);
+            add_page(verified, page);
             progress_show(&progress, verified->bytes);
         }
     } while (code == 0 && verified->token[0] != '\0');
@@ -185,21 +172,15 @@ int bucket_verify(struct cluster *cluster, const struct arguments *arguments)
 
 int bucket_own(struct cluster *cluster, const struct arguments *arguments)
 {
-    const Raftogram__V1__OwnFilesRequest request = RAFTOGRAM__V1__OWN_FILES_REQUEST__INIT;
-    const struct cluster_call call = {.kind = CALL_REPEATABLE,
-                                      .path = "/raftogram.v1.Cluster/OwnFiles",
-                                      .attempt_ms_min = MOVE_TIMEOUT_MS,
-                                      .request = &request.base,
-                                      .response = &raftogram__v1__own_files_response__descriptor};
-    ProtobufCMessage *message = NULL;
-    int code = cluster_call(cluster, &call, &message);
+    SCOPED_PROTO Raftogram__V1__OwnFilesResponse *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_REPEATABLE, "OwnFiles", NULL, &response,
+                            .attempt_ms_min = MOVE_TIMEOUT_MS);
     if (code != 0) {
         return code;
     }
-    const Raftogram__V1__OwnFilesResponse *response = (const void *)message;
     struct verified verified = {0};
     if (arguments->is_json) {
-        output_json(message, NULL);
+        output_json(&response->base, NULL);
     } else {
         accounts_say(stdout, "This cluster now deletes the objects of its removed files from %s.",
                      response->bucket);
@@ -207,7 +188,6 @@ int bucket_own(struct cluster *cluster, const struct arguments *arguments)
     if (response->check != NULL) {
         add_page(&verified, response->check);
     }
-    protobuf_c_message_free_unpacked(message, NULL);
     code = verified.token[0] != '\0' ? verify_rest(cluster, arguments, true, &verified) : 0;
     return code != 0 ? code : report_damage(&verified);
 }

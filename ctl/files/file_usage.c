@@ -3,7 +3,7 @@
 
 #include "accounts/accounts.h"
 #include "base/progress.h"
-#include "channels/channel.h"
+#include "base/proto_builder.h"
 #include "cli/complain.h"
 #include "cli/plural.h"
 #include "cli/prompt.h"
@@ -15,33 +15,29 @@ int file_usage_list(struct cluster *cluster, const struct arguments *arguments)
 {
     static const char *const headers[] = {"USER", "FILES", "SIZE"};
     Raftogram__V1__ListFileUsageRequest request = RAFTOGRAM__V1__LIST_FILE_USAGE_REQUEST__INIT;
-    Raftogram__V1__ListFileUsageResponse *response;
     request.limit = arguments->limit;
-    int code =
-        channel_call(cluster, CALL_READ, "/raftogram.v1.Messenger/ListFileUsage", "", &request.base,
-                     &raftogram__v1__list_file_usage_response__descriptor, &response);
+    SCOPED_PROTO Raftogram__V1__ListFileUsageResponse *response = NULL;
+    const int code = CLUSTER_CALL(cluster, CALL_READ, "ListFileUsage", &request.base, &response);
     if (code != 0) {
         return code;
     }
     if (arguments->is_json) {
         output_json(&response->base, NULL);
-    } else {
-        struct table table = {.headers = headers, .columns = 3};
-        for (size_t i = 0; i < response->n_users; i++) {
-            const Raftogram__V1__FileUsage *usage = response->users[i];
-            char size[PROGRESS_SIZE_BYTES];
-            progress_size(usage->bytes, size);
-            table_add_text(&table, usage->user_id[0] != '\0' ? usage->user_id : "-");
-            table_add_number(&table, usage->file_count);
-            table_add_text(&table, size);
-        }
-        table_print(&table);
-        table_finish(&table);
-        if (response->has_more) {
-            accounts_say(stderr, "Only the %zu largest holders are shown.", response->n_users);
-        }
+        return EXIT_DONE;
     }
-    raftogram__v1__list_file_usage_response__free_unpacked(response, NULL);
+    SCOPED(table) table = {.headers = headers, .columns = 3};
+    for (size_t i = 0; i < response->n_users; i++) {
+        const Raftogram__V1__FileUsage *usage = response->users[i];
+        char size[PROGRESS_SIZE_BYTES];
+        progress_size(usage->bytes, size);
+        table_add_text(&table, usage->user_id[0] != '\0' ? usage->user_id : "-");
+        table_add_number(&table, usage->file_count);
+        table_add_text(&table, size);
+    }
+    table_print(&table);
+    if (response->has_more) {
+        accounts_say(stderr, "Only the %zu largest holders are shown.", response->n_users);
+    }
     return EXIT_DONE;
 }
 
@@ -62,7 +58,6 @@ static int confirm_purge(const struct arguments *arguments)
 int file_usage_purge(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__DeleteUserFilesRequest request = RAFTOGRAM__V1__DELETE_USER_FILES_REQUEST__INIT;
-    Raftogram__V1__DeleteUserFilesResponse *response;
     request.user_id = arguments->operands[1];
     if ((arguments->options & OPTION(SINCE)) != 0) {
         request.after_unix_ms = arguments->since_unix_ms - 1;
@@ -71,9 +66,8 @@ int file_usage_purge(struct cluster *cluster, const struct arguments *arguments)
     if (code != 0) {
         return code;
     }
-    code = channel_call(cluster, CALL_ONCE, "/raftogram.v1.Messenger/DeleteUserFiles", "",
-                        &request.base, &raftogram__v1__delete_user_files_response__descriptor,
-                        &response);
+    SCOPED_PROTO Raftogram__V1__DeleteUserFilesResponse *response = NULL;
+    code = CLUSTER_CALL(cluster, CALL_ONCE, "DeleteUserFiles", &request.base, &response);
     if (code != 0) {
         return code;
     }
@@ -94,6 +88,5 @@ int file_usage_purge(struct cluster *cluster, const struct arguments *arguments)
     } else if (response->file_count == 0) {
         accounts_warn_if_unknown(cluster, arguments, request.user_id);
     }
-    raftogram__v1__delete_user_files_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }

@@ -1,6 +1,7 @@
 /* The subcommand file: downloads a file, or describes it. */
 #include "accounts/accounts.h"
 #include "base/progress.h"
+#include "base/proto_builder.h"
 #include "base/write.h"
 #include "cli/action.h"
 #include "cli/complain.h"
@@ -73,7 +74,7 @@ static int save(struct download *download, struct bytes data)
 static int take_response(void *context, ProtobufCMessage *message)
 {
     struct download *download = context;
-    Raftogram__V1__DownloadFileResponse *response = (Raftogram__V1__DownloadFileResponse *)message;
+    SCOPED_PROTO Raftogram__V1__DownloadFileResponse *response = (void *)message;
     int code = 0;
     if (download->file == NULL && response->file != NULL) {
         download->file = response->file;
@@ -83,7 +84,6 @@ static int take_response(void *context, ProtobufCMessage *message)
     if (code == 0 && !download->is_info_only) {
         code = save(download, (struct bytes){response->data.data, response->data.len});
     }
-    protobuf_c_message_free_unpacked(message, NULL);
     return code;
 }
 
@@ -141,13 +141,12 @@ static void print_table(const Raftogram__V1__File *file, const char *path)
         {"name", file->name},     {"type", file->content_type}, {"size", size},
         {"sha256", file->sha256}, {"saved as", path},
     };
-    struct table table = {.headers = headers, .columns = 2};
+    SCOPED(table) table = {.headers = headers, .columns = 2};
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]) && rows[i][1] != NULL; i++) {
         table_add_text(&table, rows[i][0]);
         table_add_text(&table, rows[i][1]);
     }
     table_print(&table);
-    table_finish(&table);
 }
 
 static int run_info(struct cluster *cluster, const struct arguments *arguments,
