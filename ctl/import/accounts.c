@@ -2,7 +2,7 @@
  * gets the same ids. */
 #include "import/accounts.h"
 
-#include "accounts/accounts.h"
+#include "base/proto_builder.h"
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "import/identity.h"
@@ -38,16 +38,8 @@ static int call_import(struct importer *importer, const Raftogram__V1__ImportUse
                        const char *name, struct answer *refusal,
                        Raftogram__V1__ImportUserResponse **out)
 {
-    const struct cluster_call call = {
-        .kind = CALL_REPEATABLE,
-        .path = IMPORT_PATH("ImportUser"),
-        .what = name != NULL ? "person" : NULL,
-        .name = name,
-        .refusal = refusal,
-        .request = &request->base,
-        .response = &raftogram__v1__import_user_response__descriptor,
-    };
-    return overlap_call(importer, &call, (ProtobufCMessage **)out);
+    return OVERLAP_CALL(importer, CALL_REPEATABLE, "ImportUser", &request->base, out,
+                        .what = name != NULL ? "person" : NULL, .name = name, .refusal = refusal);
 }
 
 int import_accounts_probe(struct importer *importer)
@@ -60,12 +52,10 @@ int import_accounts_probe(struct importer *importer)
     const bool is_backup = strcmp(importer->format, "backup") == 0;
     request.n_roles = is_backup && importer->arguments->roles == NULL ? 0 : importer->roles.count;
     request.dry_run = true;
-    Raftogram__V1__ImportUserResponse *response = NULL;
-    int code = call_import(importer, &request, NULL, NULL, &response);
+    const int code = call_import(importer, &request, NULL, NULL, NULL);
     if (code != 0 && strcmp(cluster_last_error(importer->cluster)->reason, "FORBIDDEN") == 0) {
         complain("import needs the permission users");
     }
-    raftogram__v1__import_user_response__free_unpacked(response, NULL);
     return code;
 }
 
@@ -134,17 +124,13 @@ static int check_mapping(struct importer *importer, const char *flag,
     request.use_existing = true;
     request.dry_run = true;
     struct answer refusal;
-    Raftogram__V1__ImportUserResponse *response;
-    int code = call_import(importer, &request, person->name, &refusal, &response);
-    if (code != 0) {
-        return code;
-    }
-    if (response == NULL) {
+    SCOPED_PROTO Raftogram__V1__ImportUserResponse *response = NULL;
+    const int code = call_import(importer, &request, person->name, &refusal, &response);
+    if (code == 0 && response == NULL) {
         complain("-user %s: %s (%s)", flag, refusal.message, refusal.reason);
         return EXIT_REFUSED;
     }
-    protobuf_c_message_free_unpacked(&response->base, NULL);
-    return 0;
+    return code;
 }
 
 static int read_mappings(struct step *step)
@@ -179,17 +165,10 @@ static int suggest_id(struct importer *importer, const char *name,
     char fitted[SUGGESTED_NAME_BYTES_MAX + 1];
     Raftogram__V1__SuggestUserIdRequest request = RAFTOGRAM__V1__SUGGEST_USER_ID_REQUEST__INIT;
     request.name = importer_fit(name, fitted, sizeof(fitted));
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("SuggestUserId"),
-        .request = &request.base,
-        .response = &raftogram__v1__suggest_user_id_response__descriptor,
-    };
-    Raftogram__V1__SuggestUserIdResponse *response;
-    int code = overlap_call(importer, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__SuggestUserIdResponse *response = NULL;
+    const int code = OVERLAP_CALL(importer, CALL_READ, "SuggestUserId", &request.base, &response);
     if (code == 0) {
         importer_fit(response->user_id, out, IMPORT_USER_ID_BYTES_MAX + 1);
-        protobuf_c_message_free_unpacked(&response->base, NULL);
     }
     return code;
 }
@@ -230,13 +209,12 @@ static int plan_id(struct step *step, const char *preferred,
         if (tfind(account->id, &step->planned_ids, compare_ids) != NULL) {
             continue;
         }
-        Raftogram__V1__ImportUserResponse *response;
+        SCOPED_PROTO Raftogram__V1__ImportUserResponse *response = NULL;
         int code = call_import(step->importer, &request, preferred, NULL, &response);
         if (code != 0) {
             return code;
         }
         is_free = !response->created || strcmp(response->user_id, account->id) == 0;
-        protobuf_c_message_free_unpacked(&response->base, NULL);
     }
     return tsearch(account->id, &step->planned_ids, compare_ids) != NULL
                ? 0
@@ -294,7 +272,7 @@ static int compare_account(struct importer *importer, const struct source_person
                            struct buf *outcome)
 {
     char *id = importer->accounts[person->index].id;
-    Raftogram__V1__GetUsersResponse *response;
+    SCOPED_PROTO Raftogram__V1__GetUsersResponse *response = NULL;
     int code = identity_get_user(importer, id, &response);
     if (code != 0) {
         return code;
@@ -327,7 +305,6 @@ static int compare_account(struct importer *importer, const struct source_person
         advise_roles(importer, "no role, but is no guest; to follow:", id, outcome);
         report_tally(report, &report->skipped, "roles of people whose account has none", 1, id);
     }
-    protobuf_c_message_free_unpacked(&response->base, NULL);
     return buf_failed(outcome) ? importer_fail_without_memory() : 0;
 }
 
@@ -410,7 +387,7 @@ static int import_person(struct step *step, const struct source_person *person,
     if (existing_id == NULL) {
         overlap_claim(importer, bytes_of_text(preferred)); /* a taken id gets a suffix */
     }
-    Raftogram__V1__ImportUserResponse *response;
+    SCOPED_PROTO Raftogram__V1__ImportUserResponse *response = NULL;
     int code = import_leniently(importer, person, &request, &response);
     if (code != 0) {
         return code;
@@ -423,9 +400,7 @@ static int import_person(struct step *step, const struct source_person *person,
         code = plan_id(step, preferred, request, account);
     }
     code = code != 0 || importer->comeback != NULL ? code : identity_store(importer, person);
-    code = code != 0 ? code : report_account(importer, person, preferred, response->created);
-    protobuf_c_message_free_unpacked(&response->base, NULL);
-    return code;
+    return code != 0 ? code : report_account(importer, person, preferred, response->created);
 }
 
 int import_account_as(struct importer *importer, const struct source_person *person, const char *id)

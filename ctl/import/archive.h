@@ -47,7 +47,8 @@ void export_file_close(struct export_file *file);
  * If the index cannot be read, they find nothing, and export_check() reports it. */
 
 /* Returns whether the file exists, and its unpacked size. */
-bool export_find(struct export_archive *archive, const char *path, uint64_t *size_bytes);
+[[nodiscard]] bool export_find(struct export_archive *archive, const char *path,
+                               uint64_t *size_bytes);
 /* Makes the folder of a file the root, and appends the file's name to `name`. It is the file with
  * the least depth whose name matches one of `patterns`, a list for fnmatch() that ends with NULL.
  * An earlier pattern wins. One with slashes matches that many folders too, and the root lies above
@@ -55,17 +56,18 @@ bool export_find(struct export_archive *archive, const char *path, uint64_t *siz
 [[nodiscard]] int export_find_root(struct export_archive *archive, const char *const *patterns,
                                    struct buf *name, struct export_error *error);
 /* Replaces `folder` by its stored spelling. Returns false if it has no files of its own. */
-bool export_find_folder(struct export_archive *archive, struct buf *folder);
+[[nodiscard]] bool export_find_folder(struct export_archive *archive, struct buf *folder);
 /* Replaces `name` by that of the folder's next file, in byte order. Start with an empty one.
  * `folder` is in its stored spelling. Returns false after the last. */
-bool export_next_file(struct export_archive *archive, const char *folder, struct buf *name);
+[[nodiscard]] bool export_next_file(struct export_archive *archive, const char *folder,
+                                    struct buf *name);
 /* Appends the path of the first file whose name begins with `prefix`, in any folder below the root
  * that is called `folder_name`. Returns false if there is none. */
 bool export_find_by_prefix(struct export_archive *archive, const char *folder_name,
                            const char *prefix, struct buf *path);
 /* As export_next_file(), for the paths of all folders that have files, at any depth below the root.
  */
-bool export_next_folder(struct export_archive *archive, struct buf *folder);
+[[nodiscard]] bool export_next_folder(struct export_archive *archive, struct buf *folder);
 
 struct export_summary {
     bool is_single_file;

@@ -5,6 +5,8 @@
 
 #include "base/check.h"
 #include "base/list.h"
+#include "base/memory.h"
+#include "base/proto_builder.h"
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "import/channels.h"
@@ -100,12 +102,10 @@ static void empty_queue(struct batches *batches, struct queue *queue)
 
 struct batches *batches_create(struct importer *importer)
 {
-    struct batches *batches = calloc(1, sizeof(*batches));
-    if (batches != NULL) {
-        batches->importer = importer;
-        list_init(&batches->waiting.batches);
-        list_init(&batches->in_flight.batches);
-    }
+    struct batches *batches = NEW(struct batches);
+    batches->importer = importer;
+    list_init(&batches->waiting.batches);
+    list_init(&batches->in_flight.batches);
     return batches;
 }
 
@@ -243,7 +243,7 @@ static Raftogram__V1__ImportMessagesRequest *unpack(const struct batch *batch)
 static int sift(struct importer *importer, struct batch *batch,
                 const Raftogram__V1__FindImportedResponse *found)
 {
-    Raftogram__V1__ImportMessagesRequest *request = unpack(batch);
+    SCOPED_PROTO Raftogram__V1__ImportMessagesRequest *request = unpack(batch);
     if (request == NULL) {
         return importer_fail_without_memory();
     }
@@ -264,7 +264,6 @@ static int sift(struct importer *importer, struct batch *batch,
     batch->count = rest.n_messages;
     buf_reset(&batch->request);
     json_pack_protobuf(&rest.base, &batch->request);
-    raftogram__v1__import_messages_request__free_unpacked(request, NULL);
     return buf_failed(&batch->request) ? importer_fail_without_memory() : 0;
 }
 
@@ -274,12 +273,10 @@ static int start_call(struct batches *batches, struct batch *batch)
     const bool is_find = batch->find_request.size > 0;
     batch->call = (struct cluster_call){
         .kind = is_find ? CALL_READ : CALL_REPEATABLE,
-        .path = is_find ? IMPORT_PATH("FindImported") : IMPORT_PATH("ImportMessages"),
+        .method = is_find ? "FindImported" : "ImportMessages",
         .what = "channel",
         .name = channel_of(batches, batch)->id,
         .refusal = &batch->refusal,
-        .response = is_find ? &raftogram__v1__find_imported_response__descriptor
-                            : &raftogram__v1__import_messages_response__descriptor,
     };
     channel_of(batches, batch)->is_busy = true;
     enqueue(&batches->in_flight, batch);
@@ -294,12 +291,12 @@ static int start_call(struct batches *batches, struct batch *batch)
 static int start_batch(struct batches *batches, struct batch *batch)
 {
     if (!channel_of(batches, batch)->is_new) {
-        Raftogram__V1__ImportMessagesRequest *request = unpack(batch);
-        if (request != NULL) {
+        SCOPED_PROTO Raftogram__V1__ImportMessagesRequest *request = unpack(batch);
+        if (request == NULL) {
+            batch->find_request.failed = true;
+        } else {
             preview_pack_request(request, &batch->find_request);
         }
-        batch->find_request.failed |= request == NULL;
-        raftogram__v1__import_messages_request__free_unpacked(request, NULL);
     }
     return start_call(batches, batch);
 }
@@ -338,7 +335,7 @@ static int finish_oldest_call(struct batches *batches)
     CHECK(batches->in_flight.count > 0);
     struct batch *batch = dequeue(&batches->in_flight, list_pop_front(&batches->in_flight.batches));
     const bool is_find = batch->find_request.size > 0;
-    ProtobufCMessage *response = NULL;
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
     int code = cluster_await(importer->cluster, batch->pending, &response);
     batch->pending = NULL;
     buf_reset(&batch->find_request);
@@ -348,7 +345,6 @@ static int finish_oldest_call(struct batches *batches)
         code = response != NULL ? take_response(importer, batch, (const void *)response)
                                 : take_refusal(importer, batch);
     }
-    protobuf_c_message_free_unpacked(response, NULL);
     if (code == 0 && is_find && batch->count > 0) {
         return start_call(batches, batch);
     }
@@ -405,9 +401,8 @@ int batches_add(struct batches *batches, const struct source_conversation *conve
             return code;
         }
     }
-    batches->open = batches->open != NULL ? batches->open : calloc(1, sizeof(struct batch));
     if (batches->open == NULL) {
-        return importer_fail_without_memory();
+        batches->open = NEW(struct batch);
     }
     /* Packed requests that follow each other are one request, with all their messages. */
     struct batch *batch = batches->open;

@@ -21,8 +21,7 @@ enum part_kind {
 
 struct batches;
 
-/* Returns NULL without memory. */
-struct batches *batches_create(struct importer *importer);
+[[nodiscard]] struct batches *batches_create(struct importer *importer);
 /* Abandons what has not been drained. Accepts NULL. */
 void batches_destroy(struct batches *batches);
 

@@ -5,6 +5,7 @@
 #include "auth/secret_file.h"
 #include "base/errors.h"
 #include "base/memory.h"
+#include "base/proto_builder.h"
 #include "base/write.h"
 #include "cli/complain.h"
 #include "client/credentials.h"
@@ -81,12 +82,11 @@ static int read_origins(struct carrier *carrier, const char *list)
 
 static int read_token(struct carrier *carrier, const char *path)
 {
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     char error[PATH_MAX + 256];
     if (secret_file_read(path, CREDENTIALS_TOKEN_FILE_BYTES_MAX, &text, error, sizeof(error)) !=
         0) {
         complain("-files-token-file: %s", error);
-        buf_finish(&text);
         return EXIT_USAGE;
     }
     struct bytes token = credentials_find_token(buf_bytes(&text));
@@ -97,7 +97,6 @@ static int read_token(struct carrier *carrier, const char *path)
     }
     buf_append_text(&carrier->authorization, "Authorization: Bearer ");
     buf_append(&carrier->authorization, token.data, token.size);
-    buf_finish(&text);
     if (!is_valid) {
         complain("-files-token-file: %s must hold one token, and nothing else", path);
         return EXIT_USAGE;
@@ -381,7 +380,7 @@ static int upload(struct carrier *carrier, const char *channel_id, const struct 
         .is_import = true,
         .refusal = &refusal,
     };
-    Raftogram__V1__File *stored;
+    SCOPED_PROTO Raftogram__V1__File *stored = NULL;
     int code = upload_run(importer->cluster, importer->arguments, &request, &stored);
     if (code != 0) {
         return code;
@@ -391,7 +390,6 @@ static int upload(struct carrier *carrier, const char *channel_id, const struct 
         return 0;
     }
     importer_fit(stored->file_id, out->file_id, sizeof(out->file_id));
-    raftogram__v1__file__free_unpacked(stored, NULL);
     return 0;
 }
 

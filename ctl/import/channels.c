@@ -2,6 +2,7 @@
 #include "import/channels.h"
 
 #include "base/checksum.h"
+#include "base/proto_builder.h"
 #include "chat/channels/conversation.h"
 #include "cli/complain.h"
 #include "cli/field.h"
@@ -181,16 +182,8 @@ static void make_draft(const struct importer *importer,
 static int call_import(struct importer *importer, const struct draft *draft, struct answer *refusal,
                        Raftogram__V1__ImportChannelResponse **out)
 {
-    const struct cluster_call call = {
-        .kind = CALL_REPEATABLE,
-        .path = IMPORT_PATH("ImportChannel"),
-        .what = "channel",
-        .name = draft->id,
-        .refusal = refusal,
-        .request = &draft->request.base,
-        .response = &raftogram__v1__import_channel_response__descriptor,
-    };
-    return overlap_call(importer, &call, (ProtobufCMessage **)out);
+    return OVERLAP_CALL(importer, CALL_REPEATABLE, "ImportChannel", &draft->request.base, out,
+                        .what = "channel", .name = draft->id, .refusal = refusal);
 }
 
 /* ---- refusals ---- */
@@ -212,13 +205,11 @@ static bool suggest_id(struct importer *importer, const struct source_conversati
             continue;
         }
         struct answer refusal;
-        Raftogram__V1__ImportChannelResponse *response;
+        SCOPED_PROTO Raftogram__V1__ImportChannelResponse *response = NULL;
         if (call_import(importer, draft, &refusal, &response) != 0) {
             return false;
         }
-        bool is_free = response != NULL && response->created;
-        raftogram__v1__import_channel_response__free_unpacked(response, NULL);
-        if (is_free) {
+        if (response != NULL && response->created) {
             return true;
         }
     }
@@ -270,13 +261,12 @@ void import_channel_refuse(struct importer *importer,
     const char *cause = has_newer       ? "it holds newer messages that were not imported"
                         : has_retention ? "its retention would remove the history"
                                         : refusal->message;
-    struct buf word = {0};
+    SCOPED(buf) word = {};
     if (conversation->kind == SOURCE_PUBLIC &&
         import_channel_suggest_rename(importer, conversation, NULL, &word)) {
         complain(
             "channel \"%s\" is refused: %s (%s); to import it as a new channel, add -rename %s",
             label, cause, refusal->reason, buf_text(&word));
-        buf_finish(&word);
     } else {
         complain("channel \"%s\" is refused: %s (%s); %s", label, cause, refusal->reason,
                  has_retention ? "a new channel gets defaults.retention, so lift that in the "
@@ -396,14 +386,13 @@ static int import_with_members(struct importer *importer, struct draft *draft, c
     for (size_t done = CALL_MEMBERS_MAX; first != NULL && done < count; done += CALL_MEMBERS_MAX) {
         request->member_ids = members + done;
         request->n_member_ids = count - done < CALL_MEMBERS_MAX ? count - done : CALL_MEMBERS_MAX;
-        Raftogram__V1__ImportChannelResponse *next = NULL;
+        SCOPED_PROTO Raftogram__V1__ImportChannelResponse *next = NULL;
         code = call_if_needed(importer, draft, refusal, &next);
         if (next == NULL) {
             protobuf_c_message_free_unpacked(&first->base, NULL);
             first = NULL;
         } else {
             first->refused_member_count += next->refused_member_count;
-            protobuf_c_message_free_unpacked(&next->base, NULL);
         }
     }
     if (first != NULL && importer->is_dry_run && first->created && first->kind != KIND(PUBLIC)) {
@@ -539,10 +528,9 @@ static int find_other_history(struct importer *importer, struct draft *draft, bo
     draft->request.dry_run = true;
     draft->request.oldest_unix_ms = 1;
     struct answer refusal;
-    Raftogram__V1__ImportChannelResponse *response = NULL;
+    SCOPED_PROTO Raftogram__V1__ImportChannelResponse *response = NULL;
     int code = call_import(importer, draft, &refusal, &response);
     *out = code == 0 && response == NULL && is_reason(&refusal, "NEWER_MESSAGES");
-    raftogram__v1__import_channel_response__free_unpacked(response, NULL);
     draft->request = request;
     return code;
 }
@@ -659,19 +647,17 @@ static int import_channel(struct importer *importer, const struct source_convers
         draft.request.kind = KIND(DIRECT);
     }
     struct answer refusal;
-    Raftogram__V1__ImportChannelResponse *response = NULL;
+    SCOPED_PROTO Raftogram__V1__ImportChannelResponse *response = NULL;
     const struct roll roll = {.source_key = draft.key, .members = members, .member_count = count};
     if (importer->comeback == NULL && !importer->channels[conversation->index].is_key_free) {
         code = find_newer_channel(importer, conversation, roll, &response);
     }
     if (response != NULL) {
-        code = take_channel(importer, conversation, &draft, response);
-        protobuf_c_message_free_unpacked(&response->base, NULL);
-        return code;
+        return take_channel(importer, conversation, &draft, response);
     }
-    code = code == 0 && conversation->kind == SOURCE_PUBLIC && conversation->message_count > 0
-               ? find_other_history(importer, &draft, &draft.has_other_history)
-               : code;
+    if (code == 0 && conversation->kind == SOURCE_PUBLIC && conversation->message_count > 0) {
+        code = find_other_history(importer, &draft, &draft.has_other_history);
+    }
     code = code != 0 ? code
                      : import_with_members(importer, &draft, members, count, &refusal, &response);
     if (code == 0 && response == NULL && is_direct) {
@@ -685,7 +671,6 @@ static int import_channel(struct importer *importer, const struct source_convers
         bool is_held;
         code = remove_leavers(importer, conversation, roll, response, &is_held);
         code = code != 0 || is_held ? code : take_channel(importer, conversation, &draft, response);
-        protobuf_c_message_free_unpacked(&response->base, NULL);
     } else if (is_reason(&refusal, "NEWER_MESSAGES") ||
                is_reason(&refusal, "RETENTION_TOO_SHORT")) {
         import_channel_refuse(importer, conversation, &refusal);

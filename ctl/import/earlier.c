@@ -2,6 +2,7 @@
  * only if that shows nobody what was written among other people. */
 #include "import/earlier.h"
 
+#include "base/proto_builder.h"
 #include "channels/member_pages.h"
 #include "chat/channels/conversation.h"
 #include "cli/complain.h"
@@ -71,14 +72,8 @@ static int find_channel_or(struct importer *importer, const char *key, const cha
     request.member_ids = people;
     request.n_member_ids = count;
     request.dry_run = true;
-    const struct cluster_call call = {
-        .kind = CALL_REPEATABLE,
-        .path = IMPORT_PATH("ImportChannel"),
-        .request = &request.base,
-        .response = &raftogram__v1__import_channel_response__descriptor,
-    };
     *out = NULL;
-    int code = overlap_call(importer, &call, (ProtobufCMessage **)out);
+    const int code = OVERLAP_CALL(importer, CALL_REPEATABLE, "ImportChannel", &request.base, out);
     if (*out != NULL && ((*out)->created || strcmp((*out)->channel_id, IMPORT_UNUSED_NAME) == 0)) {
         raftogram__v1__import_channel_response__free_unpacked(*out, NULL);
         *out = NULL;
@@ -99,10 +94,9 @@ int earlier_find_channel(struct importer *importer, const char *key, Channel **o
 
 int earlier_has_key(struct importer *importer, char *key, bool *out)
 {
-    Channel *channel;
+    SCOPED_PROTO Channel *channel = NULL;
     const int code = find_channel(importer, key, NULL, 0, &channel);
     *out = channel != NULL;
-    raftogram__v1__import_channel_response__free_unpacked(channel, NULL);
     return code;
 }
 
@@ -112,15 +106,9 @@ static int call_find(const struct comparison *with, Raftogram__V1__FindImportedR
 {
     struct answer refusal;
     request->channel_id = with->channel->channel_id;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = IMPORT_PATH("FindImported"),
-        .refusal = &refusal,
-        .request = &request->base,
-        .response = &raftogram__v1__find_imported_response__descriptor,
-    };
     *out = NULL;
-    int code = overlap_call(with->importer, &call, (ProtobufCMessage **)out);
+    const int code = OVERLAP_CALL(with->importer, CALL_READ, "FindImported", &request->base, out,
+                                  .refusal = &refusal);
     if (code == 0 && *out == NULL && strcmp(refusal.reason, "CHANNEL_NOT_FOUND") != 0 &&
         strcmp(refusal.reason, "CHANNEL_MOVED") != 0) {
         complain("channel \"%s\": %s (%s)", request->channel_id, refusal.message, refusal.reason);
@@ -147,7 +135,7 @@ static int compare_members(struct comparison *with)
         const size_t left = with->member_count - done;
         request.member_ids = with->members + done;
         request.n_member_ids = left < CALL_MEMBERS_MAX ? left : CALL_MEMBERS_MAX;
-        Raftogram__V1__FindImportedResponse *found;
+        SCOPED_PROTO Raftogram__V1__FindImportedResponse *found = NULL;
         code = call_find(with, &request, &found);
         if (found != NULL && found->n_is_member_listed == request.n_member_ids) {
             with->listed_count = found->listed_member_count;
@@ -158,7 +146,6 @@ static int compare_members(struct comparison *with)
                 }
             }
         }
-        raftogram__v1__find_imported_response__free_unpacked(found, NULL);
     }
     qsort((void *)with->newcomers, with->newcomer_count, sizeof(char *), compare_ids);
     return code;
@@ -169,14 +156,13 @@ int earlier_find_kind(struct importer *importer, const struct source_conversatio
 {
     struct import_channel *state = &importer->channels[conversation->index];
     char plain[IMPORT_KEY_BYTES];
-    Channel *channel;
+    SCOPED_PROTO Channel *channel = NULL;
     const int code = earlier_find_channel(
         importer, state->is_key_free ? earlier_key(importer, conversation, 1, plain) : key,
         &channel);
     state->was_private =
         channel != NULL && channel->kind == KIND(PRIVATE) && !channel->is_made_private;
     state->was_public = channel != NULL && !state->was_private && !state->is_key_free;
-    raftogram__v1__import_channel_response__free_unpacked(channel, NULL);
     return code;
 }
 
@@ -304,12 +290,11 @@ static int find_message(const struct comparison *with, bool *out)
         if (request.n_source_keys >= (has_more ? CALL_KEYS_MAX : 1)) {
             const struct source_position position =
                 has_more ? message->position : (struct source_position){0};
-            Raftogram__V1__FindImportedResponse *found;
+            SCOPED_PROTO Raftogram__V1__FindImportedResponse *found = NULL;
             code = call_find(with, &request, &found);
             for (size_t i = 0; found != NULL && i < found->n_exists; i++) {
                 *out = *out || (found->exists[i] != 0) != with->wants_missing;
             }
-            raftogram__v1__find_imported_response__free_unpacked(found, NULL);
             request.n_source_keys = 0;
             if (code == 0 && has_more && !*out) { /* others have read during the call */
                 source_seek_to(with->importer->source, with->conversation, position, &no_names);
@@ -455,7 +440,7 @@ static int check_local_members(const struct comparison *with, enum match *match)
 /* Nobody can be added to a direct channel, or removed from it. */
 static int match_direct(const struct comparison *with, enum match *out)
 {
-    Channel *theirs = NULL;
+    SCOPED_PROTO Channel *theirs = NULL;
     int code = with->member_count <= CONVERSATION_DIRECT_MAX
                    ? find_channel(with->importer, IMPORT_UNUSED_NAME, with->members,
                                   with->member_count, &theirs)
@@ -463,7 +448,6 @@ static int match_direct(const struct comparison *with, enum match *out)
     const bool is_same =
         theirs != NULL && strcmp(theirs->channel_id, with->channel->channel_id) == 0;
     *out = is_same ? MATCH_PROVEN : MATCH_NONE;
-    raftogram__v1__import_channel_response__free_unpacked(theirs, NULL);
     return code;
 }
 

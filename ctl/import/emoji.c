@@ -65,13 +65,11 @@ static int import_packed(struct importer *importer, const struct source_emoji *e
         *at = (char)tolower((uint8_t)*at);
     }
     SCOPED(buf) image = {};
-    int code = 0;
-    if (unpack(importer->contents->archive, emoji->path, &image)) {
-        code = ensure(importer, (struct emoji_item){.name = name, .image = buf_bytes(&image)});
-    } else {
+    if (!unpack(importer->contents->archive, emoji->path, &image)) {
         skip(importer, name, "the image is missing or damaged in the export");
+        return 0;
     }
-    return code;
+    return ensure(importer, (struct emoji_item){.name = name, .image = buf_bytes(&image)});
 }
 
 /* ---- from Slack's emoji.list, which maps each name to an address or to "alias:NAME" ---- */
@@ -156,7 +154,7 @@ static int import_from_slack(struct importer *importer, struct carrier *carrier)
     }
     struct fetched response;
     struct json_error error;
-    json_t *root = NULL;
+    json_auto_t *root = NULL;
     int code = carrier_fetch_emoji_list(carrier, LIST_BYTES_MAX, &response);
     const char *problem = response.problem;
     if (code == 0 && problem[0] == '\0') {
@@ -176,7 +174,6 @@ static int import_from_slack(struct importer *importer, struct carrier *carrier)
                                 : "the list of custom emoji; run the import again",
                      1, problem);
     }
-    json_decref(root);
     buf_finish(&response.body);
     return code;
 }

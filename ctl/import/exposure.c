@@ -8,8 +8,7 @@ static void explain_meeting(struct importer *importer,
                             const struct source_conversation *conversation, const char *id)
 {
     char label[IMPORT_LABEL_BYTES];
-    SCOPED(buf) apart = {};
-    SCOPED(buf) merged = {};
+    SCOPED(buf) apart = {}, merged = {};
     if (!import_channel_suggest_rename(importer, conversation, NULL, &apart)) {
         buf_append_text(&apart, "OLD=NEW");
     }

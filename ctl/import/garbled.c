@@ -24,25 +24,30 @@ static int look(struct survey *survey, const char *key, key_finder *find)
     SCOPED(buf) garbled = {};
     source_garble(key, &garbled);
     const char *spelling = buf_text(&garbled);
-    int code = buf_failed(&garbled) ? importer_fail_without_memory() : 0;
-    const bool differs = code == 0 && strcmp(spelling, key) != 0;
+    if (buf_failed(&garbled)) {
+        return importer_fail_without_memory();
+    }
     bool has_own = false;
     bool has_garbled = false;
-    if (differs) {
-        code = find(survey->importer, importer_key(survey->importer, key, full), &has_own);
-    }
-    if (differs && code == 0 && !has_own && garbled.size <= SOURCE_KEY_BYTES_MAX) {
-        code = find(survey->importer, importer_key(survey->importer, spelling, full), &has_garbled);
-    }
-    if (code == 0 && strstr(spelling, "\uFFFD") != NULL) {
-        const bool is_twin = json_object_get(survey->spellings, spelling) != NULL;
-        survey->obstacle = has_own || is_twin ? key : survey->obstacle;
-        survey->known = has_garbled ? key : survey->known;
-        if (json_object_set_new(survey->spellings, spelling, json_true()) != 0) {
-            code = importer_fail_without_memory();
+    if (strcmp(spelling, key) != 0) {
+        int code = find(survey->importer, importer_key(survey->importer, key, full), &has_own);
+        if (code == 0 && !has_own && garbled.size <= SOURCE_KEY_BYTES_MAX) {
+            code = find(survey->importer, importer_key(survey->importer, spelling, full),
+                        &has_garbled);
+        }
+        if (code != 0) {
+            return code;
         }
     }
-    return code;
+    if (strstr(spelling, "\uFFFD") == NULL) {
+        return 0;
+    }
+    const bool is_twin = json_object_get(survey->spellings, spelling) != NULL;
+    survey->obstacle = has_own || is_twin ? key : survey->obstacle;
+    survey->known = has_garbled ? key : survey->known;
+    return json_object_set_new(survey->spellings, spelling, json_true()) == 0
+               ? 0
+               : importer_fail_without_memory();
 }
 
 int garbled_is_needed(struct importer *importer, const struct source_contents *contents, bool *out)
@@ -93,14 +98,14 @@ bool garbled_has_lost_bytes(const struct source_contents *contents)
 int garbled_has_earlier_names(struct importer *importer, const struct source_contents *contents,
                               const struct source_contents *earlier, bool *out)
 {
-    json_t *keys = json_object();
-    int code = 0;
-    for (size_t i = 0; code == 0 && i < count_keys(contents); i++) {
+    json_auto_t *keys = json_object();
+    *out = false;
+    for (size_t i = 0; i < count_keys(contents); i++) {
         if (json_object_set_new_nocheck(keys, key_at(contents, i), json_true()) != 0) {
-            code = importer_fail_without_memory();
+            return importer_fail_without_memory();
         }
     }
-    *out = false;
+    int code = 0;
     for (size_t i = 0; code == 0 && !*out && i < count_keys(earlier); i++) {
         const char *key = key_at(earlier, i);
         key_finder *find = i < earlier->person_count ? identity_has_key : earlier_has_key;
@@ -109,6 +114,5 @@ int garbled_has_earlier_names(struct importer *importer, const struct source_con
             code = find(importer, importer_key(importer, key, full), out);
         }
     }
-    json_decref(keys);
     return code;
 }

@@ -16,6 +16,7 @@
 #include "import/history.h"
 
 #include "base/progress.h"
+#include "base/proto_builder.h"
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "import/agenda.h"
@@ -194,14 +195,13 @@ static int find_tail_needed(struct history *history, struct walk walk, bool *out
     Raftogram__V1__FindImportedRequest request = RAFTOGRAM__V1__FIND_IMPORTED_REQUEST__INIT;
     request.source_keys = keys;
     request.n_source_keys = sizeof(keys) / sizeof(keys[0]);
-    Raftogram__V1__FindImportedResponse *found;
+    SCOPED_PROTO Raftogram__V1__FindImportedResponse *found = NULL;
     int code = preview_find(history->importer, history->conversation, &request, &found);
     *out = found == NULL || !found->exists[FIRST] || (walk.is_huge && found->exists[SECOND]);
     if (!*out && !found->exists[LAST]) {
         tally(history, &history->importer->report.altered,
               "long texts that stay as an earlier run stored them, in fewer parts");
     }
-    raftogram__v1__find_imported_response__free_unpacked(found, NULL);
     return code;
 }
 
@@ -342,13 +342,12 @@ static int find_files(struct history *history, struct group *group,
     request.n_source_keys = 1 + group->count;
     request.file_names = file_names;
     request.n_file_names = group->count;
-    Raftogram__V1__FindImportedResponse *found;
+    SCOPED_PROTO Raftogram__V1__FindImportedResponse *found = NULL;
     int code = preview_find(importer, history->conversation, &request, &found);
     group->exists = found != NULL && found->n_is_file_missing == group->count && found->exists[0];
     for (size_t i = 0; i < group->count && group->exists; i++) {
         group->is_there[i] |= !found->is_file_missing[i] || found->exists[1 + i];
     }
-    raftogram__v1__find_imported_response__free_unpacked(found, NULL);
     return code;
 }
 
@@ -698,7 +697,7 @@ static int add_conversations(struct history *history, struct progress *progress)
     return code;
 }
 
-static void finish_history(struct history *history)
+static void history_finish(struct history *history)
 {
     batches_destroy(history->batches);
     free(history->agenda.entries);
@@ -714,21 +713,19 @@ int import_history(struct importer *importer, struct carrier *carrier)
 {
     const struct source_contents *contents = importer->contents;
     const size_t count = contents->conversation_count;
-    struct history history = {.importer = importer,
-                              .carrier = carrier,
-                              .batches = batches_create(importer),
-                              .cursors = calloc(count + 1, sizeof(struct cursor)),
-                              .reached_ms = calloc(count + 1, sizeof(uint64_t)),
-                              .agenda.entries = calloc(count + 1, sizeof(struct agenda_entry))};
-    if (history.batches == NULL || history.cursors == NULL || history.reached_ms == NULL ||
-        history.agenda.entries == NULL) {
-        finish_history(&history);
+    SCOPED(history)
+    history = {.importer = importer,
+               .carrier = carrier,
+               .batches = batches_create(importer),
+               .cursors = calloc(count + 1, sizeof(struct cursor)),
+               .reached_ms = calloc(count + 1, sizeof(uint64_t)),
+               .agenda.entries = calloc(count + 1, sizeof(struct agenda_entry))};
+    if (history.cursors == NULL || history.reached_ms == NULL || history.agenda.entries == NULL) {
         return importer_fail_without_memory();
     }
     struct progress progress;
     progress_begin_count(&progress, "messages", contents->message_count);
     const int code = add_conversations(&history, &progress);
     progress_end(&progress);
-    finish_history(&history);
     return code;
 }

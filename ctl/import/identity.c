@@ -1,9 +1,9 @@
 /* A second account for one person is a nuisance, but one account for two people is a leak. */
 #include "import/identity.h"
 
-#include "accounts/accounts.h"
 #include "base/checksum.h"
 #include "base/hex.h"
+#include "base/proto_builder.h"
 #include "base/sha256.h"
 #include "cli/complain.h"
 #include "cli/field.h"
@@ -129,17 +129,11 @@ static int resolve(struct importer *importer, char *key, const char *new_id, cha
     request.user_id = field_of_text(new_id != NULL ? new_id : "unused");
     request.use_existing = new_id != NULL;
     request.dry_run = new_id == NULL;
-    const struct cluster_call call = {
-        .kind = CALL_REPEATABLE,
-        .path = IMPORT_PATH("ImportUser"),
-        .request = &request.base,
-        .response = &raftogram__v1__import_user_response__descriptor,
-    };
-    Raftogram__V1__ImportUserResponse *response;
-    int code = overlap_call(importer, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__ImportUserResponse *response = NULL;
+    const int code =
+        OVERLAP_CALL(importer, CALL_REPEATABLE, "ImportUser", &request.base, &response);
     if (code == 0) {
         importer_fit(response->created ? "" : response->user_id, out, ID_BYTES);
-        protobuf_c_message_free_unpacked(&response->base, NULL);
     }
     return code;
 }
@@ -159,29 +153,16 @@ int identity_get_user(struct importer *importer, const char *id,
     Raftogram__V1__GetUsersRequest request = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
     request.user_ids = ids;
     request.n_user_ids = 1;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("GetUsers"),
-        .request = &request.base,
-        .response = &raftogram__v1__get_users_response__descriptor,
-    };
-    return overlap_call(importer, &call, (ProtobufCMessage **)out);
+    return OVERLAP_CALL(importer, CALL_READ, "GetUsers", &request.base, out);
 }
 
 int identity_find_caller(struct importer *importer, char out[ID_BYTES])
 {
     const Raftogram__V1__WhoAmIRequest request = RAFTOGRAM__V1__WHO_AM_IREQUEST__INIT;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("WhoAmI"),
-        .request = &request.base,
-        .response = &raftogram__v1__user_response__descriptor,
-    };
-    Raftogram__V1__UserResponse *response;
-    const int code = overlap_call(importer, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__UserResponse *response = NULL;
+    const int code = OVERLAP_CALL(importer, CALL_READ, "WhoAmI", &request.base, &response);
     if (code == 0) {
         importer_fit(response->user != NULL ? response->user->user_id : "", out, ID_BYTES);
-        protobuf_c_message_free_unpacked(&response->base, NULL);
     }
     return code;
 }
@@ -285,14 +266,13 @@ static int judge_holder(struct importer *importer, const struct source_person *p
 {
     char key[IMPORT_KEY_BYTES];
     char marked[ID_BYTES] = "";
-    Raftogram__V1__GetUsersResponse *found = NULL;
+    SCOPED_PROTO Raftogram__V1__GetUsersResponse *found = NULL;
     int code = resolve(importer, marker_key(importer, person, key), NULL, marked);
     code = code != 0 ? code : identity_get_user(importer, holder, &found);
     *out = VERDICT_UNKNOWN;
     if (found != NULL && found->n_users == 1) {
         code = judge(importer, person, found->users[0], marked[0] != '\0', out);
     }
-    raftogram__v1__get_users_response__free_unpacked(found, NULL);
     return code;
 }
 

@@ -1,6 +1,7 @@
 /* The cluster says whom imports have added, and the export who of them stays. */
 #include "import/leavers.h"
 
+#include "base/proto_builder.h"
 #include "cli/complain.h"
 #include "import/earlier.h"
 #include "import/overlap.h"
@@ -21,18 +22,9 @@ static int call_find(struct importer *importer, const struct roll *roll,
     request.channel_id = roll->channel_id;
     request.source_keys = &key;
     request.n_source_keys = 1;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = IMPORT_PATH("FindImported"),
-        .what = "channel",
-        .name = roll->label,
-        .may_be_forbidden = request.lists_members,
-        .refusal = refusal,
-        .request = &request.base,
-        .response = &raftogram__v1__find_imported_response__descriptor,
-    };
-    *out = NULL;
-    return overlap_call(importer, &call, (ProtobufCMessage **)out);
+    return OVERLAP_CALL(importer, CALL_READ, "FindImported", &request.base, out, .what = "channel",
+                        .name = roll->label, .may_be_forbidden = request.lists_members,
+                        .refusal = refusal);
 }
 
 /* Counts the export's members that imports have listed, and finds if they have listed others. */
@@ -46,7 +38,7 @@ static int count_listed(struct importer *importer, const struct roll *roll, size
         const size_t left = roll->member_count - done;
         request.member_ids = roll->members + done;
         request.n_member_ids = left < FIND_MEMBERS_MAX ? left : FIND_MEMBERS_MAX;
-        Found *found;
+        SCOPED_PROTO Found *found = NULL;
         const int code = call_find(importer, roll, request, NULL, &found);
         if (code != 0) {
             return code;
@@ -55,7 +47,6 @@ static int count_listed(struct importer *importer, const struct roll *roll, size
             *count += found->is_member_listed[i] != 0;
         }
         *has_unlisted = found->listed_member_count > *count;
-        protobuf_c_message_free_unpacked(&found->base, NULL);
     }
     return 0;
 }
@@ -92,21 +83,13 @@ static int call_remove(struct importer *importer, const struct roll *roll, char 
     request.removes_members = true;
     request.member_ids = ids;
     request.n_member_ids = count;
-    const struct cluster_call call = {
-        .kind = CALL_REPEATABLE,
-        .path = IMPORT_PATH("ImportChannel"),
-        .what = "channel",
-        .name = roll->label,
-        .request = &request.base,
-        .response = &raftogram__v1__import_channel_response__descriptor,
-    };
-    Raftogram__V1__ImportChannelResponse *response = NULL;
-    int code = overlap_call(importer, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__ImportChannelResponse *response = NULL;
+    const int code = OVERLAP_CALL(importer, CALL_REPEATABLE, "ImportChannel", &request.base,
+                                  &response, .what = "channel", .name = roll->label);
     if (code == 0 && response->refused_member_count > 0) {
         complain("channel \"%s\": its members have changed during the import", roll->label);
-        code = EXIT_REFUSED;
+        return EXIT_REFUSED;
     }
-    raftogram__v1__import_channel_response__free_unpacked(response, NULL);
     return code;
 }
 
@@ -165,7 +148,7 @@ int leavers_check_age(struct importer *importer, const struct roll *roll, bool *
 {
     const Raftogram__V1__FindImportedRequest request = RAFTOGRAM__V1__FIND_IMPORTED_REQUEST__INIT;
     struct answer refusal;
-    Found *found;
+    SCOPED_PROTO Found *found = NULL;
     int code = call_find(importer, roll, request, &refusal, &found);
     /* After a salvage, a channel may have lost its import's state. */
     if (code == 0 && found == NULL && strcmp(refusal.reason, "CHANNEL_NOT_FOUND") != 0) {
@@ -174,7 +157,6 @@ int leavers_check_age(struct importer *importer, const struct roll *roll, bool *
     }
     *is_outdated =
         found != NULL && (uint64_t)found->newest_imported_unix_ms > end_of_export(importer, roll);
-    raftogram__v1__find_imported_response__free_unpacked(found, NULL);
     if (!*is_outdated) {
         return code;
     }
@@ -192,7 +174,7 @@ int leavers_remove(struct importer *importer, const struct roll *roll, bool *is_
 {
     size_t listed_count;
     bool has_unlisted;
-    Found *found;
+    SCOPED_PROTO Found *found = NULL;
     *is_held = false;
     int code = count_listed(importer, roll, &listed_count, &has_unlisted);
     if (code != 0 || !has_unlisted) {
@@ -217,15 +199,11 @@ int leavers_remove(struct importer *importer, const struct roll *roll, bool *is_
         importer->is_dry_run && roll->member_count > listed_count + roll->refused_count;
     const bool would_be_empty =
         count == found->n_imported_member_ids && !found->has_other_members && !would_get_member;
-    if (would_be_empty) {
-        *is_held = true;
-        report_tally(&importer->report, &importer->report.skipped,
-                     "private channels whose last member the export no longer lists", 1,
-                     roll->label);
-        code = remove_all(importer, roll, ids + 1, count - 1);
-    } else {
-        code = remove_all(importer, roll, ids, count);
+    if (!would_be_empty) {
+        return remove_all(importer, roll, ids, count);
     }
-    protobuf_c_message_free_unpacked(&found->base, NULL);
-    return code;
+    *is_held = true;
+    report_tally(&importer->report, &importer->report.skipped,
+                 "private channels whose last member the export no longer lists", 1, roll->label);
+    return remove_all(importer, roll, ids + 1, count - 1);
 }

@@ -2,6 +2,7 @@
 #include "import/links.h"
 
 #include "base/percent.h"
+#include "base/proto_builder.h"
 #include "cli/field.h"
 #include "import/channels.h"
 #include "import/preview.h"
@@ -28,7 +29,7 @@ static int ask(struct importer *importer, const struct source_link *link, const 
     Raftogram__V1__FindImportedRequest request = RAFTOGRAM__V1__FIND_IMPORTED_REQUEST__INIT;
     request.source_keys = keys;
     request.n_source_keys = parent_key[0] != '\0' ? 2 : 1;
-    Raftogram__V1__FindImportedResponse *found;
+    SCOPED_PROTO Raftogram__V1__FindImportedResponse *found = NULL;
     int code = preview_find(importer, link->conversation, &request, &found);
     out->exists = found != NULL && found->exists[0];
     if (out->exists && found->n_sequences == request.n_source_keys) {
@@ -37,7 +38,6 @@ static int ask(struct importer *importer, const struct source_link *link, const 
         const uint64_t root = parent_key[0] != '\0' ? found->sequences[1] : 0;
         out->root_sequence = root < out->sequence ? root : 0;
     }
-    raftogram__v1__find_imported_response__free_unpacked(found, NULL);
     return code;
 }
 

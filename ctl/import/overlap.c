@@ -169,7 +169,7 @@ int overlap_run(struct importer *importer, const char *what, size_t count, overl
 
 /* ---- for items ---- */
 
-int overlap_call(struct importer *importer, const struct cluster_call *call, ProtobufCMessage **out)
+int overlap_call(struct importer *importer, const struct cluster_call *call, void *out)
 {
     struct overlap *overlap = importer->overlap;
     if (overlap == NULL) {

@@ -19,7 +19,14 @@ typedef int overlap_fn(void *context, size_t index);
 
 /* As cluster_call(). Other items run meanwhile, and may move the source's cursor. */
 [[nodiscard]] int overlap_call(struct importer *importer, const struct cluster_call *call,
-                               ProtobufCMessage **out);
+                               void *out);
+/* As CLUSTER_CALL(). It needs a request. */
+#define OVERLAP_CALL(importer, call_kind, method_name, message, out, ...)                     \
+    overlap_call(                                                                             \
+        (importer),                                                                           \
+        &(const struct cluster_call){                                                         \
+            .kind = (call_kind), .method = (method_name), .request = (message), __VA_ARGS__}, \
+        (out))
 
 /* Waits until all earlier items have ended. Call it before anything whose order shows, such as a
  * line of the report. */

@@ -20,16 +20,8 @@ int preview_find(struct importer *importer, const struct source_conversation *co
     }
     request->channel_id = channel->id;
     struct answer refusal; /* of a channel that is gone: its batch reports that */
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = IMPORT_PATH("FindImported"),
-        .what = "channel",
-        .name = channel->id,
-        .refusal = &refusal,
-        .request = &request->base,
-        .response = &raftogram__v1__find_imported_response__descriptor,
-    };
-    int code = cluster_call(importer->cluster, &call, (ProtobufCMessage **)out);
+    const int code = CLUSTER_CALL(importer->cluster, CALL_READ, "FindImported", &request->base, out,
+                                  .what = "channel", .name = channel->id, .refusal = &refusal);
     if (*out != NULL && ((*out)->n_exists != request->n_source_keys ||
                          (*out)->n_is_complete != request->n_messages)) {
         raftogram__v1__find_imported_response__free_unpacked(*out, NULL);

@@ -88,7 +88,7 @@ static void print_tallies(const struct tallies *tallies, const char *heading)
         return;
     }
     const char *const headers[] = {heading, "WHAT", "FOR EXAMPLE"};
-    struct table table = {.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
+    SCOPED(table) table = {.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
     for (size_t i = 0; i < tallies->count; i++) {
         table_add_number(&table, tallies->rows[i].count);
         table_add_text(&table, tallies->rows[i].reason);
@@ -96,7 +96,6 @@ static void print_tallies(const struct tallies *tallies, const char *heading)
     }
     putchar('\n');
     table_print(&table);
-    table_finish(&table);
 }
 
 static void print_count(uint64_t count, const char *one, const char *many, const char *after)

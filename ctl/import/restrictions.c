@@ -2,6 +2,7 @@
 #include "import/restrictions.h"
 
 #include "accounts/accounts.h"
+#include "base/proto_builder.h"
 #include "cli/complain.h"
 #include "import/channels.h"
 #include "import/identity.h"
@@ -13,7 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MESSENGER_PATH(method) "/raftogram.v1.Messenger/" method
 #define TEXT_BYTES 512
 
 struct step {
@@ -77,7 +77,7 @@ static int follow(const struct subject *subject, struct restriction *restriction
     int code = is_due(subject, restriction->fact, &is_followed);
     if (is_followed && !importer->is_dry_run) {
         struct answer refusal = {0};
-        ProtobufCMessage *response = NULL;
+        SCOPED_PROTO ProtobufCMessage *response = NULL;
         restriction->call.kind = CALL_REPEATABLE;
         restriction->call.refusal = &refusal;
         restriction->call.may_be_forbidden = true;
@@ -89,7 +89,6 @@ static int follow(const struct subject *subject, struct restriction *restriction
                      refusal.reason[0] != '\0' ? refusal.reason : "FORBIDDEN",
                      restriction->command);
         }
-        protobuf_c_message_free_unpacked(response, NULL);
     }
     if (code != 0) {
         return code;
@@ -114,9 +113,7 @@ static int follow_departure(const struct subject *subject)
         .fact = "left",
         .there = "has left there",
         .here = "disabled",
-        .call = {.path = ACCOUNTS_PATH("SetDisabled"),
-                 .request = &request.base,
-                 .response = &raftogram__v1__set_disabled_response__descriptor},
+        .call = {.method = "SetDisabled", .request = &request.base},
     };
     (void)snprintf(restriction.command, TEXT_BYTES, "user disable %s", request.user_id);
     return subject->user->is_disabled
@@ -137,9 +134,7 @@ static int remove_from(const struct subject *subject,
     struct restriction restriction = {
         .there = there,
         .here = "removed from a public channel",
-        .call = {.path = MESSENGER_PATH("RemoveChannelMember"),
-                 .request = &request.base,
-                 .response = &raftogram__v1__remove_channel_member_response__descriptor},
+        .call = {.method = "RemoveChannelMember", .request = &request.base},
     };
     SCOPED(buf) word = {};
     import_channel_append_word(request.channel_id, "", &word);
@@ -199,22 +194,15 @@ static int review_channels(const struct subject *subject, bool becomes_guest)
     request.after_channel_id = after;
     request.kinds = &kind;
     request.n_kinds = 1;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = MESSENGER_PATH("ListChannels"),
-        .request = &request.base,
-        .response = &raftogram__v1__list_channels_response__descriptor,
-    };
     int code = 0;
     for (bool has_more = true; code == 0 && has_more;) {
-        Raftogram__V1__ListChannelsResponse *page = NULL;
-        code = overlap_call(subject->importer, &call, (ProtobufCMessage **)&page);
+        SCOPED_PROTO Raftogram__V1__ListChannelsResponse *page = NULL;
+        code = OVERLAP_CALL(subject->importer, CALL_READ, "ListChannels", &request.base, &page);
         for (size_t i = 0; code == 0 && i < page->n_channels; i++) {
             (void)snprintf(after, sizeof(after), "%s", page->channels[i]->channel_id);
             code = review_channel(subject, after, becomes_guest);
         }
         has_more = code == 0 && page->has_more && page->n_channels > 0;
-        raftogram__v1__list_channels_response__free_unpacked(page, NULL);
     }
     return code;
 }
@@ -230,9 +218,7 @@ static int follow_guest(const struct subject *subject)
     struct restriction restriction = {
         .there = user->is_guest ? "has an earlier end date there" : "is a guest there",
         .here = user->is_guest ? "given an end date" : "made a guest",
-        .call = {.path = ACCOUNTS_PATH("SetGuest"),
-                 .request = &request.base,
-                 .response = &raftogram__v1__user_response__descriptor},
+        .call = {.method = "SetGuest", .request = &request.base},
     };
     char time[ACCOUNTS_TIME_BYTES];
     const bool has_end = request.until_unix_ms != 0;
@@ -300,20 +286,18 @@ static int restrict_person(void *context, size_t index)
         (account->is_new && importer->is_dry_run)) {
         return 0;
     }
-    Raftogram__V1__GetUsersResponse *found = NULL;
-    int code = identity_get_user(importer, account->id, &found);
-    if (code == 0 && found->n_users == 1) {
-        const Raftogram__V1__User *user = found->users[0];
-        const struct subject subject = {importer, person, user, is_spared(step, person, user)};
-        const bool is_member_elsewhere = person->is_of_other_team && user->n_roles > 0;
-        if (person->has_left) {
-            code = follow_departure(&subject);
-        } else if (!user->is_disabled && !is_member_elsewhere) {
-            code = follow_guest(&subject);
-        }
+    SCOPED_PROTO Raftogram__V1__GetUsersResponse *found = NULL;
+    const int code = identity_get_user(importer, account->id, &found);
+    if (code != 0 || found->n_users != 1) {
+        return code;
     }
-    raftogram__v1__get_users_response__free_unpacked(found, NULL);
-    return code;
+    const Raftogram__V1__User *user = found->users[0];
+    const struct subject subject = {importer, person, user, is_spared(step, person, user)};
+    if (person->has_left) {
+        return follow_departure(&subject);
+    }
+    const bool is_member_elsewhere = person->is_of_other_team && user->n_roles > 0;
+    return user->is_disabled || is_member_elsewhere ? 0 : follow_guest(&subject);
 }
 
 int import_restrictions(struct importer *importer)

@@ -134,15 +134,9 @@ static bool ask_node(struct cluster *cluster, size_t index, struct nodes *nodes)
     Raftogram__V1__ImportChannelRequest request = RAFTOGRAM__V1__IMPORT_CHANNEL_REQUEST__INIT;
     request.source_key = request.channel_id = field_of_text(IMPORT_UNUSED_NAME);
     request.dry_run = request.reports_space = true;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = IMPORT_PATH("ImportChannel"),
-        .request = &request.base,
-        .response = &raftogram__v1__import_channel_response__descriptor,
-    };
+    const struct cluster_call call = {.method = "ImportChannel", .request = &request.base};
     struct answer answer;
-    Response *response =
-        (Response *)cluster_call_at(cluster, index, &call, NODE_TIMEOUT_MS, &answer);
+    Response *response = cluster_call_at(cluster, index, &call, NODE_TIMEOUT_MS, &answer);
     const bool has_space = response != NULL && response->space != NULL;
     if (has_space && !has_node(nodes, response->space->node_id)) {
         nodes->responses[nodes->count++] = response;
@@ -183,7 +177,7 @@ static void ask_nodes(struct cluster *cluster, struct nodes *out)
     cluster_free_answers(answers, count);
 }
 
-static void finish_nodes(struct nodes *nodes)
+static void nodes_finish(struct nodes *nodes)
 {
     for (size_t i = 0; i < nodes->count; i++) {
         raftogram__v1__import_channel_response__free_unpacked(nodes->responses[i], NULL);
@@ -194,7 +188,7 @@ static void finish_nodes(struct nodes *nodes)
 bool space_fits_everything(struct importer *importer)
 {
     const struct additions all = count_everything(importer->contents);
-    struct nodes nodes = {0};
+    SCOPED(nodes) nodes = {};
     ask_nodes(importer->cluster, &nodes);
     bool fits = true;
     for (size_t i = 0; i < nodes.count; i++) {
@@ -205,7 +199,6 @@ bool space_fits_everything(struct importer *importer)
     if (nodes.silent.size > 0) {
         complain("the free space is unknown for %s", buf_text(&nodes.silent));
     }
-    finish_nodes(&nodes);
     return fits;
 }
 
@@ -261,7 +254,7 @@ int space_fill_report(struct importer *importer)
 {
     const struct additions *added = &importer->report.added;
     struct space_report *report = &importer->report.space;
-    struct nodes nodes = {0};
+    SCOPED(nodes) nodes = {};
     ask_nodes(importer->cluster, &nodes);
     struct need largest = estimate(added, nodes.count > 0 ? nodes.responses[0] : NULL);
     for (size_t i = 1; i < nodes.count; i++) {
@@ -279,6 +272,5 @@ int space_fill_report(struct importer *importer)
     }
     const bool has_failed =
         buf_failed(&nodes.silent) || buf_failed(&report->text) || buf_failed(&report->short_nodes);
-    finish_nodes(&nodes);
     return has_failed ? importer_fail_without_memory() : 0;
 }

@@ -495,7 +495,7 @@ static void add_conversation(struct channel_reader *reader, const struct store_c
         reader_fail(reader->source, rc, "the reading was stopped");
         return;
     }
-    struct buf key = {0};
+    SCOPED(buf) key = {};
     buf_printf(&key, "%016" PRIx64 "/%" PRIu64 "/%s", reader->backup.info.state_hash, reader->life,
                query->new_name);
     reader->conversation = reader_conversation(
@@ -503,7 +503,6 @@ static void add_conversation(struct channel_reader *reader, const struct store_c
         reader->facts.was_public && !reader->move.has_become_private ? SOURCE_PUBLIC
                                                                      : SOURCE_PRIVATE);
     reader_check_memory(reader->source, !buf_failed(&key));
-    buf_finish(&key);
     if (reader->conversation != NULL) {
         reader->conversation->has_id = true;
         reader->conversation->name = reader_keep(reader->source, query->channel_id);

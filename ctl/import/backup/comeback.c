@@ -3,6 +3,8 @@
 
 #include "accounts/accounts.h"
 #include "base/errors.h"
+#include "base/memory.h"
+#include "base/proto_builder.h"
 #include "channels/member_pages.h"
 #include "chat/channels/conversation.h"
 #include "cli/complain.h"
@@ -21,9 +23,6 @@
 #include <unistd.h>
 
 #define VARIANTS_MAX 100
-#define UNUSED_KEY                                                                \
-    "\traftogramctl" /* no import has a key with a control character at its start \
-                      */
 
 enum standing { STANDING_ABSENT, STANDING_ERASED, STANDING_GUEST, STANDING_MEMBER };
 
@@ -49,7 +48,7 @@ static enum standing standing_of(const struct comeback *comeback, const char *id
 static int find_erased(void *context, const char *id, bool *out)
 {
     struct comeback *comeback = context;
-    Raftogram__V1__GetUsersResponse *response;
+    SCOPED_PROTO Raftogram__V1__GetUsersResponse *response = NULL;
     if (!account_is_id(bytes_of_text(id))) {
         return 0;
     }
@@ -62,7 +61,6 @@ static int find_erased(void *context, const char *id, bool *out)
                                    : user->is_erased ? STANDING_ERASED
                                    : user->is_guest  ? STANDING_GUEST
                                                      : STANDING_MEMBER;
-    protobuf_c_message_free_unpacked(&response->base, NULL);
     *out = standing == STANDING_ERASED;
     return json_object_set_new(comeback->standings, id, json_integer(standing)) == 0 ? 0
                                                                                      : ERR_NOMEM;
@@ -74,19 +72,13 @@ static int probe_id(struct importer *importer, const char *id, uint64_t life,
                     Raftogram__V1__ImportChannelResponse **out)
 {
     Raftogram__V1__ImportChannelRequest request = RAFTOGRAM__V1__IMPORT_CHANNEL_REQUEST__INIT;
-    request.source_key = field_of_text(UNUSED_KEY);
+    request.source_key = field_of_text(IMPORT_UNUSED_NAME);
     request.channel_id = field_of_text(id);
     request.created_index = life;
     request.dry_run = true;
     struct answer refusal;
-    const struct cluster_call call = {
-        .kind = CALL_REPEATABLE,
-        .path = IMPORT_PATH("ImportChannel"),
-        .refusal = &refusal,
-        .request = &request.base,
-        .response = &raftogram__v1__import_channel_response__descriptor,
-    };
-    int code = cluster_call(importer->cluster, &call, (ProtobufCMessage **)out);
+    const int code = CLUSTER_CALL(importer->cluster, CALL_REPEATABLE, "ImportChannel",
+                                  &request.base, out, .refusal = &refusal);
     if (code == 0 && *out == NULL && strcmp(refusal.reason, "INVALID_FIELD") != 0) {
         complain("channel \"%s\": %s (%s)", id, refusal.message, refusal.reason);
         return EXIT_REFUSED;
@@ -133,7 +125,7 @@ static int add_caller(struct comeback *comeback)
 /* The cluster remembers a move after the channel's deletion, and after its id is created again. */
 static int find_move(struct comeback *comeback, uint64_t life)
 {
-    Raftogram__V1__ImportChannelResponse *response = NULL;
+    SCOPED_PROTO Raftogram__V1__ImportChannelResponse *response = NULL;
     int code =
         probe_id(comeback->importer, comeback->importer->arguments->channel, life, &response);
     comeback->has_become_private = response != NULL && response->is_made_private;
@@ -143,7 +135,6 @@ static int find_move(struct comeback *comeback, uint64_t life)
     if (code == 0 && comeback->has_become_private && comeback->members.size == 0) {
         code = add_caller(comeback);
     }
-    raftogram__v1__import_channel_response__free_unpacked(response, NULL);
     return code == 0 && buf_failed(&comeback->members) ? importer_fail_without_memory() : code;
 }
 
@@ -168,14 +159,13 @@ static int find_remaining(struct comeback *comeback)
  */
 static int check_absence(struct importer *importer)
 {
-    Raftogram__V1__ImportChannelResponse *response = NULL;
-    int code = probe_id(importer, UNUSED_KEY, 0, &response);
+    SCOPED_PROTO Raftogram__V1__ImportChannelResponse *response = NULL;
+    int code = probe_id(importer, IMPORT_UNUSED_NAME, 0, &response);
     if (response != NULL && response->hides_private_channels) {
         complain("nothing was imported: finding out who has left this private channel needs its "
                  "membership, or the permission conversations: [manage]");
-        code = EXIT_REFUSED;
+        return EXIT_REFUSED;
     }
-    raftogram__v1__import_channel_response__free_unpacked(response, NULL);
     bool is_trashed = false;
     if (code == 0) {
         code = trash_find(importer->cluster, importer->arguments->channel, &is_trashed);
@@ -183,7 +173,7 @@ static int check_absence(struct importer *importer)
     if (is_trashed) {
         complain("nothing was imported: the channel is in the trash, where nobody can see who has "
                  "left it; first run raftogramctl channel restore");
-        code = EXIT_REFUSED;
+        return EXIT_REFUSED;
     }
     return code;
 }
@@ -217,13 +207,9 @@ static bool has_left(void *context, struct bytes user_id, uint64_t first_sequenc
 int comeback_open(struct importer *importer, const char *path)
 {
     const struct arguments *arguments = importer->arguments;
-    struct comeback *comeback = importer->comeback = calloc(1, sizeof(*comeback));
-    if (comeback != NULL) {
-        comeback->standings = json_object();
-    }
-    if (comeback == NULL || comeback->standings == NULL) {
-        return importer_fail_without_memory();
-    }
+    struct comeback *comeback = importer->comeback = NEW(struct comeback);
+    comeback->standings = json_object();
+    require_memory(comeback->standings != NULL);
     comeback->importer = importer;
     struct bytes old;
     const struct channel_query query = {
@@ -267,12 +253,11 @@ static int choose_variant(struct importer *importer, bool *is_continued)
     struct import_channel *channel = &importer->channels[0];
     for (channel->variant = 1; channel->variant <= VARIANTS_MAX; channel->variant++) {
         char key[IMPORT_KEY_BYTES];
-        Raftogram__V1__ImportChannelResponse *found;
+        SCOPED_PROTO Raftogram__V1__ImportChannelResponse *found = NULL;
         int code = earlier_find_channel(
             importer, earlier_key(importer, conversation, channel->variant, key), &found);
         const bool is_removed = found != NULL && found->is_deleted;
         *is_continued = found != NULL;
-        raftogram__v1__import_channel_response__free_unpacked(found, NULL);
         if (code != 0 || !is_removed) {
             return code;
         }
@@ -287,7 +272,7 @@ static int check_id(struct importer *importer)
     const struct source_conversation *conversation = importer->contents->conversations[0];
     const char *new_name = importer->channels[0].new_name;
     const char *id = new_name != NULL ? new_name : conversation->name;
-    Raftogram__V1__ImportChannelResponse *response = NULL;
+    SCOPED_PROTO Raftogram__V1__ImportChannelResponse *response = NULL;
     int code = probe_id(importer, id, 0, &response);
     if (code == 0 && (response == NULL || !response->created)) {
         struct answer refusal = {.reason = "CHANNEL_EXISTS"};
@@ -300,7 +285,6 @@ static int check_id(struct importer *importer)
                            : "exists, and a backup makes a new channel");
         import_channel_refuse(importer, conversation, &refusal);
     }
-    raftogram__v1__import_channel_response__free_unpacked(response, NULL);
     return code;
 }
 

@@ -232,8 +232,7 @@ static int fill_index(struct export_archive *archive, const char *path, struct e
         return export_fail(error, ERR_INVALID, "it is a pipe or a device; save it as a file first");
     }
     SCOPED(buf) inner = {};
-    rc = add_folder(archive, archive->fd, ".", &inner, 0, error);
-    return rc;
+    return add_folder(archive, archive->fd, ".", &inner, 0, error);
 }
 
 int export_open(const char *path, struct export_archive **out, struct export_error *error)

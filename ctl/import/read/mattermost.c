@@ -439,8 +439,7 @@ static void read_thread(struct mattermost *state, const json_t *post,
                         struct source_conversation *conversation)
 {
     const json_t *replies = reader_list(state->source, post, "replies");
-    SCOPED(buf) parent_key = {};
-    SCOPED(buf) key = {};
+    SCOPED(buf) parent_key = {}, key = {};
     struct reader_message message = {.conversation = conversation,
                                      .parent_key = "",
                                      .take_reference = take_reference,
@@ -526,8 +525,9 @@ static void read_line(void *context, const json_t *line)
 
 static void read_export(struct source *source, const char *marker, const char *team)
 {
+    json_auto_t *teams = json_object(), *outsiders = json_object();
     struct mattermost state = {
-        .source = source, .wanted_team = team, .teams = json_object(), .outsiders = json_object()};
+        .source = source, .wanted_team = team, .teams = teams, .outsiders = outsiders};
     reader_read(source, marker, RECORDS_LINES, true, read_line, &state);
     if (!state.has_records) {
         reader_fail(source, ERR_INVALID,
@@ -536,8 +536,6 @@ static void read_export(struct source *source, const char *marker, const char *t
     }
     check_team(&state);
     report_outsiders(&state);
-    json_decref(state.teams);
-    json_decref(state.outsiders);
     buf_finish(&state.key);
 }
 

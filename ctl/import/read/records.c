@@ -61,10 +61,12 @@ static int parse(struct bytes text, json_t **out, bool *is_too_large, bool *has_
     const struct json_repairs repairs = json_repair(text, &repaired);
     *has_replaced |= repairs.has_replaced;
     *is_too_large = repairs.values_max > RECORD_VALUES_MAX;
-    rc = buf_failed(&repaired) ? ERR_NOMEM : 0;
-    if (rc == 0 && repairs.values_max <= JSON_VALUES_MAX) {
+    if (buf_failed(&repaired)) {
+        return ERR_NOMEM;
+    }
+    if (repairs.values_max <= JSON_VALUES_MAX) {
         rc = json_parse(buf_bytes(&repaired), out, NULL);
-    } else if (rc == 0 && !*is_too_large) { /* Mattermost has a whole thread in one record */
+    } else if (!*is_too_large) { /* Mattermost has a whole thread in one record */
         *out = json_loadb((const char *)repaired.data, repaired.size, JSON_ALLOW_NUL, NULL);
     }
     return rc == ERR_NOMEM ? rc : 0;
@@ -100,13 +102,12 @@ static int parse_record(struct splitter *splitter, struct bytes text, json_t **o
     }
     *has_replaced = true;
     int rc = parse_invalid(text, utf8_append_repaired, out, &splitter->is_too_large);
-    if (rc == 0 && *out != NULL && splitter->handler->keeps_earlier_names) {
-        json_t *earlier = NULL;
-        rc = parse_invalid(text, earlier_names_decode, &earlier, &splitter->is_too_large);
-        rc = rc != 0 ? rc : earlier_names_restore(*out, earlier);
-        json_decref(earlier);
+    if (rc != 0 || *out == NULL || !splitter->handler->keeps_earlier_names) {
+        return rc;
     }
-    return rc;
+    json_auto_t *earlier = NULL;
+    rc = parse_invalid(text, earlier_names_decode, &earlier, &splitter->is_too_large);
+    return rc != 0 ? rc : earlier_names_restore(*out, earlier);
 }
 
 /* Reports the record that is being collected if it is not UTF-8. Its last character does not count:
@@ -132,7 +133,7 @@ static int end_record(struct splitter *splitter, const char *syntax_problem)
 {
     const struct records_handler *handler = splitter->handler;
     const struct bytes text = text_trim(text_skip_bom(buf_bytes(&splitter->record)));
-    json_t *record = NULL;
+    json_auto_t *record = NULL;
     bool has_replaced = false;
     int rc = buf_failed(&splitter->record) ? ERR_NOMEM : 0;
     check_encoding(splitter);
@@ -141,7 +142,6 @@ static int end_record(struct splitter *splitter, const char *syntax_problem)
         rc = parse_record(splitter, text, &record, &has_replaced);
     }
     if (rc != 0) {
-        json_decref(record);
         return scratch_fail(SQLITE_NOMEM, splitter->error);
     }
     if (json_is_object(record)) {
@@ -153,7 +153,6 @@ static int end_record(struct splitter *splitter, const char *syntax_problem)
                                 : record != NULL       ? "records that are not JSON objects"
                                                        : syntax_problem);
     }
-    json_decref(record);
     buf_reset(&splitter->record);
     splitter->is_too_large = false;
     return rc;

@@ -267,8 +267,7 @@ static void note_added_bot(struct slack *slack, const json_t *message)
 static bool find_upload(struct slack *slack, const char *workspace, const json_t *file,
                         struct buf *path)
 {
-    SCOPED(buf) folder = {};
-    SCOPED(buf) name = {};
+    SCOPED(buf) folder = {}, name = {};
     uint64_t size_bytes;
     buf_printf(&folder, "%s%s" UPLOADS "/%s", workspace, workspace[0] != '\0' ? "/" : "",
                reader_string(file, "id"));
@@ -339,8 +338,7 @@ static void read_file(struct slack *slack, const json_t *record)
     const char *name = reader_either(reader_string(record, "name"), reader_string(record, "title"));
     const json_int_t size = json_integer_value(member(record, "size"));
     const bool is_external = reader_is_set(record, "is_external") || strcmp(mode, "external") == 0;
-    SCOPED(buf) path = {};
-    SCOPED(buf) link = {};
+    SCOPED(buf) path = {}, link = {};
     if (is_external && !is_gone) {
         write_document(record, &link);
     }
@@ -540,9 +538,7 @@ static bool is_json_file(struct buf *name)
 /* Returns false if there is no such folder, or it is another conversation's. */
 static bool read_folder(struct slack *slack, const char *wanted)
 {
-    SCOPED(buf) folder = {};
-    SCOPED(buf) name = {};
-    SCOPED(buf) path = {};
+    SCOPED(buf) folder = {}, name = {}, path = {};
     buf_printf(&folder, "%s/%s", slack->workspace, wanted);
     const bool is_found = wanted[0] != '\0' && export_find_folder(slack->archive, &folder) &&
                           member(slack->folders, buf_text(&folder)) == NULL;
@@ -584,8 +580,7 @@ static void describe_channel(struct slack *slack, const json_t *record)
                                            .append_reference = append_name,
                                            .context = slack->source};
     struct source_conversation *channel = slack->conversation;
-    SCOPED(buf) topic = {};
-    SCOPED(buf) purpose = {};
+    SCOPED(buf) topic = {}, purpose = {};
     mrkdwn_append(member(member(record, "topic"), "value"), true, &dialect, &topic);
     mrkdwn_append(member(member(record, "purpose"), "value"), true, &dialect, &purpose);
     remove_tokens(&topic);
@@ -698,8 +693,7 @@ static void read_conversation(void *context, const json_t *record)
 /* Without its record, nobody knows whether a conversation was private. */
 static void report_unlisted_folders(struct slack *slack)
 {
-    SCOPED(buf) folder = {};
-    struct buf name = {0};
+    SCOPED(buf) folder = {}, name = {};
     while (export_next_folder(slack->archive, &folder)) {
         const char *path = buf_text(&folder);
         bool has_json = false;
@@ -717,7 +711,6 @@ static void report_unlisted_folders(struct slack *slack)
             reader_skip(slack->source, "folders that belong to no listed conversation", path);
         }
     }
-    buf_finish(&name);
 }
 
 /* ---- workspaces ---- */

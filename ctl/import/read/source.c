@@ -75,10 +75,10 @@ static int read_export(struct source *source, const struct reader_format *format
 {
     struct export_archive *archive = source->contents.archive;
     const struct export_summary *summary = export_summary(archive);
-    struct buf marker = {0};
-    int rc = find_marker(archive, format, &marker, error);
+    SCOPED(buf) marker = {};
+    const int rc = find_marker(archive, format, &marker, error);
     if (rc != 0) {
-        goto finish_marker;
+        return rc;
     }
     begin_reading(source);
     reader_check_memory(source, !buf_failed(&marker));
@@ -89,10 +89,7 @@ static int read_export(struct source *source, const struct reader_format *format
     }
     source->has_ids = format->has_ids;
     format->read(source, buf_text(&marker), source->options.team);
-    rc = end_reading(source, error);
-finish_marker:
-    buf_finish(&marker);
-    return rc;
+    return end_reading(source, error);
 }
 
 int source_open(const struct source_options *options, struct source **out,

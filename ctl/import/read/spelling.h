@@ -6,10 +6,10 @@
 
 /* Appends the path as the index has it: with single slashes, without ".", and in NFC if it is
  * UTF-8. Returns false if it has "..", a NUL, or exceeds the limits of archive.h. */
-bool spelling_normalize(struct bytes path, struct buf *out);
+[[nodiscard]] bool spelling_normalize(struct bytes path, struct buf *out);
 
 /* Appends the path's spelling with this number, normalized. Number 0 is the path itself. A spelling
  * that cannot be written appends nothing. Returns false if there are no more. */
-bool spelling_append(const char *path, size_t number, struct buf *out);
+[[nodiscard]] bool spelling_append(const char *path, size_t number, struct buf *out);
 
 #endif
