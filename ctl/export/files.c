@@ -3,7 +3,9 @@
 
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/memory.h"
 #include "base/unnamed_file.h"
+#include "base/utf8.h"
 #include "cluster/backup_files.h"
 #include "cluster/backup_objects.h"
 
@@ -36,11 +38,7 @@ static void check(struct export_source *source, bool is_ok)
 void export_files_open(struct export_source *source, struct cluster *cluster,
                        const struct arguments *arguments, const char *directory)
 {
-    struct export_objects *objects = source->objects = calloc(1, sizeof(*objects));
-    if (objects == NULL) {
-        (void)export_source_has_memory(source, false);
-        return;
-    }
+    struct export_objects *objects = source->objects = NEW(struct export_objects);
     objects->cluster = cluster;
     objects->arguments = arguments;
     objects->directory = directory;
@@ -162,10 +160,11 @@ enum export_file_state export_files_take(struct export_source *source,
     const enum export_file_state state = export_files_find(source, file);
     if (state != EXPORT_FILE_PRESENT) {
         char id[FILE_ID_HEX_BYTES + 1];
-        char *name = export_copy_text(source, file->name);
+        SCOPED(buf) name = {};
+        utf8_append_repaired(&name, file->name);
         (void)hex_write(file->id, FILE_ID_BYTES, id);
-        export_source_omit(source, omissions[state], "%s/%s", id, name != NULL ? name : "");
-        free(name);
+        export_source_omit(source, omissions[state], "%s/%s", id, buf_text(&name));
+        (void)export_source_has_memory(source, !buf_failed(&name));
     }
     return state;
 }

@@ -168,9 +168,7 @@ static void name_listing(struct html *html, struct listing *listing)
 {
     const struct export_conversation *conversation = listing->conversation;
     struct export_source *source = html->source;
-    SCOPED(buf) title = {};
-    SCOPED(buf) wanted = {};
-    SCOPED(buf) folder = {};
+    SCOPED(buf) title = {}, wanted = {}, folder = {};
     if (conversation->kind == EXPORT_DIRECT) {
         for (size_t i = 0; i < source->member_count; i++) {
             buf_printf(&title, "%s%s", i > 0 ? ", " : "", source->members[i].person->name);
@@ -186,8 +184,8 @@ static void name_listing(struct html *html, struct listing *listing)
     }
     export_name_claim(html->folders, buf_bytes(&wanted), conversation->key, &folder);
     (void)export_source_has_memory(source, !buf_failed(&title) && !buf_failed(&folder));
-    listing->title = export_copy_text(source, buf_bytes(&title));
-    listing->folder = export_copy_text(source, buf_bytes(&folder));
+    listing->title = export_keep_text(source, buf_bytes(&title));
+    listing->folder = export_keep_text(source, buf_bytes(&folder));
 }
 
 static void write_conversation(struct html *html, struct listing *listing)
@@ -330,7 +328,8 @@ static void write_summary(struct html *html)
 void export_write_html(struct timeline *timeline, const struct export_target *target)
 {
     struct export_source *source = timeline->source;
-    struct listing *listings = calloc(source->conversation_count + 1, sizeof(*listings));
+    struct listing *listings =
+        arena_array(&source->arena, source->conversation_count + 1, sizeof(*listings));
     if (listings == NULL) {
         (void)export_source_has_memory(source, false);
         return;
@@ -352,11 +351,6 @@ void export_write_html(struct timeline *timeline, const struct export_target *ta
     if (!source->has_failed) {
         write_summary(&html);
     }
-    for (size_t i = 0; i < source->conversation_count; i++) {
-        free(listings[i].title);
-        free(listings[i].folder);
-    }
-    free(listings);
     json_decref(html.folders);
     buf_finish(&html.months);
     html_page_finish(&html.page);

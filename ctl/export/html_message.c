@@ -2,6 +2,7 @@
 #include "export/html_message.h"
 
 #include "base/base64.h"
+#include "base/utf8.h"
 #include "chat/accounts/account.h"
 #include "export/html_file.h"
 
@@ -46,11 +47,10 @@ static void append_payload(const struct writer *writer, const struct message *ro
         html_page_text(writer->page, payload);
         return;
     }
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     const bool is_text = timeline_append_text(row, &text);
     (void)export_source_has_memory(writer->page->source, !buf_failed(&text));
     html_page_text(writer->page, buf_bytes(&text));
-    buf_finish(&text);
     if (!is_text) {
         buf_append_text(writer->out, "\n<small>This is not UTF-8. In Base64: ");
         base64_append(writer->out, payload, BASE64_PADDED);
@@ -189,17 +189,17 @@ static void append_reactions(const struct writer *writer, const struct timeline_
          (each = timeline_next_child(writer->timeline, entry, last, MESSAGE_REACTION)) != NULL;
          last = each) {
         struct message *row = timeline_read(writer->timeline, each);
-        char *emoji =
-            row != NULL ? export_copy_text(writer->page->source, message_payload(row)) : NULL;
+        SCOPED(buf) emoji = {};
+        utf8_append_repaired(&emoji, row != NULL ? message_payload(row) : bytes_of_text(""));
         buf_append_text(writer->out, last == NULL ? "<p class=\"note\">Reactions: " : "; ");
-        html_page_name(writer->page, emoji != NULL ? emoji : "");
+        html_page_name(writer->page, buf_text(&emoji));
+        (void)export_source_has_memory(writer->page->source, !buf_failed(&emoji));
         buf_append_byte(writer->out, ' ');
         html_page_person(writer->page, each->author);
         if (each->is_deleted) {
             buf_append_text(writer->out, ", ");
             append_deletion(writer, each);
         }
-        free(emoji);
         message_unref(row);
         html_page_drain(writer->page);
     }

@@ -145,7 +145,7 @@ void export_append_manifest(struct export_source *source, const char *format, st
     const struct backup_info *info = &source->backup.info;
     char cluster_id[CLUSTER_ID_HEX_BYTES + 1];
     cluster_id_to_hex(info->cluster_id, cluster_id);
-    json_t *manifest =
+    json_auto_t *manifest =
         json_pack("{ss ss so sI so so so so}", "format", format, "cluster", cluster_id, "time",
                   describe_time(info->taken_ms), "logIndex", (json_int_t)info->index, "writtenTime",
                   describe_time(clock_wall_ms(clock_system())), "selection",
@@ -156,5 +156,4 @@ void export_append_manifest(struct export_source *source, const char *format, st
         buf_printf(out, "%s\n", text);
     }
     free(text);
-    json_decref(manifest);
 }

@@ -60,8 +60,7 @@ static bool is_device(const char *name)
 
 void export_name_append(struct bytes wanted, struct buf *out)
 {
-    SCOPED(buf) allowed = {};
-    SCOPED(buf) name = {};
+    SCOPED(buf) allowed = {}, name = {};
     append_allowed(wanted.size > 0 ? wanted : bytes_of_text("_"), &allowed);
     const char *text = buf_text(&allowed);
     const char *dot = strrchr(text, '.');

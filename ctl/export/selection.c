@@ -130,33 +130,30 @@ static void describe(struct export_source *source, struct export_conversation *c
         conversation->kind = EXPORT_DIRECT;
     }
     conversation->is_archived = (record.flags & CONVERSATION_IS_ARCHIVED) != 0;
-    conversation->topic = export_copy_text(source, record.topic);
+    conversation->topic = export_keep_text(source, record.topic);
     export_make_key(source, (struct bytes){&conversation->life, sizeof(conversation->life)},
                     conversation->key);
 }
 
-/* Takes ownership of the conversation's texts if it returns true. */
-static bool add(struct export_source *source, const struct export_conversation *conversation)
+static void add(struct export_source *source, const struct export_conversation *conversation)
 {
     const struct export_selection *selection = &source->selection;
     if (source->has_failed) {
-        return false;
+        return;
     }
     if (conversation->is_trashed && !selection->has_deleted && selection->channel_count == 0) {
         export_source_omit(source, OMITTED_TRASHED_CHANNELS, "%s", conversation->id);
-        return false;
+        return;
     }
     const size_t place = source->conversation_count;
     const bool has_memory =
         ARRAY_RESERVE(&source->conversations, place, &source->conversation_capacity) == 0 &&
         json_object_set_new_nocheck(source->conversation_places, conversation->id,
                                     json_integer((json_int_t)place)) == 0;
-    if (!export_source_has_memory(source, has_memory)) {
-        return false;
+    if (export_source_has_memory(source, has_memory)) {
+        source->conversations[source->conversation_count++] = *conversation;
+        describe(source, &source->conversations[place]);
     }
-    source->conversations[source->conversation_count++] = *conversation;
-    describe(source, &source->conversations[place]);
-    return true;
 }
 
 static void consider(struct selector *selector, const struct store_channel *channel)
@@ -179,12 +176,9 @@ static void consider(struct selector *selector, const struct store_channel *chan
         !is_of_people(selector, channel->id)) {
         return;
     }
-    conversation.id = export_copy_text(source, conversation_plain_id(channel->id));
-    conversation.name = export_copy_text(source, channel->name);
-    if (!add(source, &conversation)) {
-        free(conversation.id);
-        free(conversation.name);
-    }
+    conversation.id = export_keep_text(source, conversation_plain_id(channel->id));
+    conversation.name = export_keep_text(source, channel->name);
+    add(source, &conversation);
 }
 
 static struct hold_scope *read_hold(struct export_source *source)

@@ -68,7 +68,7 @@ static void name_direct(struct export_source *source, const struct export_conver
 static void name_conversations(struct slack_export *slack)
 {
     struct export_source *source = slack->source;
-    json_t *taken = json_object();
+    json_auto_t *taken = json_object();
     SCOPED(buf) name = {};
     reserve_names(source, taken, &name);
     for (size_t i = 0;
@@ -84,7 +84,6 @@ static void name_conversations(struct slack_export *slack)
         }
         name.failed |= json_array_append_new(slack->names, json_string(buf_text(&name))) != 0;
     }
-    json_decref(taken);
 }
 
 /* ---- messages ---- */
@@ -234,12 +233,12 @@ static void write_list(struct slack_export *slack, enum list list)
 static void append_person(struct slack_export *slack, const struct export_person *person,
                           const char *team_key)
 {
-    json_t *record = json_pack("{ss+ ss+ ss ss sb sb sb s{ss ss ss}}", "id", "U", person->key,
-                               "team_id", "T", team_key, "name", person->id, "real_name",
-                               person->name, "deleted", (person->flags & ACCOUNT_IS_DISABLED) != 0,
-                               "is_bot", (person->flags & ACCOUNT_IS_BOT) != 0, "is_restricted",
-                               (person->flags & ACCOUNT_IS_GUEST) != 0, "profile", "real_name",
-                               person->name, "display_name", person->name, "email", person->email);
+    json_auto_t *record = json_pack(
+        "{ss+ ss+ ss ss sb sb sb s{ss ss ss}}", "id", "U", person->key, "team_id", "T", team_key,
+        "name", person->id, "real_name", person->name, "deleted",
+        (person->flags & ACCOUNT_IS_DISABLED) != 0, "is_bot", (person->flags & ACCOUNT_IS_BOT) != 0,
+        "is_restricted", (person->flags & ACCOUNT_IS_GUEST) != 0, "profile", "real_name",
+        person->name, "display_name", person->name, "email", person->email);
     bool has_memory = record != NULL;
     if (has_memory && person->guest_until_ms != 0) {
         has_memory =
@@ -249,7 +248,6 @@ static void append_person(struct slack_export *slack, const struct export_person
     if (export_source_has_memory(slack->source, has_memory)) {
         json_append_value(&slack->zip.text, record);
     }
-    json_decref(record);
 }
 
 /* An export of some conversations does not disclose who else has an account. */

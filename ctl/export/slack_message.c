@@ -190,7 +190,7 @@ static void append_reactions(struct slack_export *slack, const struct timeline_e
                              const char *member, bool are_deleted)
 {
     struct buf *out = &slack->zip.text;
-    json_t *groups = NULL;
+    json_auto_t *groups = NULL;
     for (const struct timeline_entry *each = NULL;
          (each = timeline_next_child(slack->timeline, entry, each, MESSAGE_REACTION)) != NULL;) {
         if (each->is_deleted == are_deleted) {
@@ -215,7 +215,6 @@ static void append_reactions(struct slack_export *slack, const struct timeline_e
         comma = ",";
     }
     buf_append_byte(out, ']');
-    json_decref(groups);
 }
 
 /* ---- files ---- */
@@ -306,13 +305,12 @@ static void append_versions(struct slack_export *slack, const struct timeline_en
     if (current != entry && timeline_has_original(entry)) {
         append_version(slack, entry, NULL, &count);
     }
-    struct buf texts = {0};
+    SCOPED(buf) texts = {};
     timeline_list_streamed(slack->timeline, entry, &texts);
     struct bytes rest = buf_bytes(&texts);
     for (struct bytes text; account_list_next(&rest, &text);) {
         append_version(slack, entry, &text, &count);
     }
-    buf_finish(&texts);
     for (const struct timeline_entry *edit = NULL;
          (edit = timeline_next_child(slack->timeline, entry, edit, MESSAGE_EDIT)) != NULL;) {
         if (edit != current) {

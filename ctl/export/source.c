@@ -74,12 +74,12 @@ void export_source_omit(struct export_source *source, enum export_omission kind,
 
 /* ---- texts ---- */
 
-char *export_copy_text(struct export_source *source, struct bytes text)
+char *export_keep_text(struct export_source *source, struct bytes text)
 {
     SCOPED(buf) repaired = {};
     utf8_append_repaired(&repaired, text);
-    char *copy = strdup(buf_text(&repaired));
-    (void)export_source_has_memory(source, copy != NULL && !buf_failed(&repaired));
+    char *copy = arena_text(&source->arena, buf_bytes(&repaired));
+    (void)export_source_has_memory(source, !source->arena.has_failed && !buf_failed(&repaired));
     return copy;
 }
 
@@ -155,16 +155,16 @@ static struct export_person *add_person(struct export_source *source, const stru
     const struct bytes id = account->id.size > 0 ? account->id : bytes_of_text("");
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): the elements are pointers */
     const int rc = ARRAY_RESERVE(&source->people, source->person_count, &source->person_capacity);
-    struct export_person *person = rc == 0 ? calloc(1, sizeof(*person)) : NULL;
-    if (person == NULL) {
+    if (rc != 0) {
         (void)export_source_has_memory(source, false);
         return NULL;
     }
+    struct export_person *person = ARENA_NEW(&source->arena, struct export_person);
     json_t *place = json_integer((json_int_t)source->person_count);
     source->people[source->person_count++] = person;
-    person->id = export_copy_text(source, id);
-    person->name = export_copy_text(source, account->name.size > 0 ? account->name : id);
-    person->email = export_copy_text(source, account->email);
+    person->id = export_keep_text(source, id);
+    person->name = export_keep_text(source, account->name.size > 0 ? account->name : id);
+    person->email = export_keep_text(source, account->email);
     person->flags = account->flags;
     person->guest_until_ms = account->guest_until_ms;
     export_make_key(source, id, person->key);
@@ -312,17 +312,7 @@ void export_source_open(struct export_source *source, const char *path)
 
 void export_source_close(struct export_source *source)
 {
-    for (size_t i = 0; i < source->person_count; i++) {
-        free(source->people[i]->id);
-        free(source->people[i]->name);
-        free(source->people[i]->email);
-        free(source->people[i]);
-    }
-    for (size_t i = 0; i < source->conversation_count; i++) {
-        free(source->conversations[i].id);
-        free(source->conversations[i].name);
-        free(source->conversations[i].topic);
-    }
+    arena_finish(&source->arena);
     for (size_t i = 0; i < OMISSION_COUNT; i++) {
         json_decref(source->omitted[i].items);
     }

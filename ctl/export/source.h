@@ -7,6 +7,7 @@
 #define RAFTOGRAM_CTL_EXPORT_SOURCE_H
 
 #include "backup/backup.h"
+#include "base/arena.h"
 #include "chat/records/checker.h"
 #include "cluster/backup_names.h"
 
@@ -105,7 +106,8 @@ struct export_source {
     struct backup_file backup;
     struct store *store;
     struct store_read *read;
-    struct chat *chat; /* on the same store, for the rules that the export shares with the nodes */
+    struct chat *chat;  /* on the same store, for the rules that the export shares with the nodes */
+    struct arena arena; /* for people, and the texts of export_keep_text() */
     struct export_person **people;
     size_t person_count;
     size_t person_capacity;
@@ -148,8 +150,8 @@ static inline uint64_t export_count_missing_files(const struct export_source *so
            source->omitted[OMITTED_LOST_FILES].count;
 }
 
-/* Returns a copy that is UTF-8, for free(); NULL after a failure. */
-char *export_copy_text(struct export_source *source, struct bytes text);
+/* Returns a copy that is UTF-8, and lives as long as the source. */
+[[nodiscard]] char *export_keep_text(struct export_source *source, struct bytes text);
 void export_make_key(const struct export_source *source, struct bytes name,
                      char out[EXPORT_KEY_BYTES + 1]);
 
@@ -168,7 +170,7 @@ struct export_walk {
     struct bytes value; /* a view until the next read */
 };
 /* Advances to the next record of the type with that prefix. */
-bool export_source_next(struct export_source *source, struct export_walk *walk);
+[[nodiscard]] bool export_source_next(struct export_source *source, struct export_walk *walk);
 
 /* Returns NULL if the id is unknown. */
 struct export_person *export_source_find_person(const struct export_source *source,

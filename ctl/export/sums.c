@@ -2,6 +2,7 @@
 #include "export/sums.h"
 
 #include "base/hex.h"
+#include "base/memory.h"
 #include "base/sha256.h"
 #include "base/unnamed_file.h"
 
@@ -27,11 +28,7 @@ static void check(struct export_source *source, bool is_ok)
 
 void export_sums_open(struct export_source *source, const char *directory)
 {
-    struct export_sums *sums = source->sums = calloc(1, sizeof(*sums));
-    if (sums == NULL) {
-        (void)export_source_has_memory(source, false);
-        return;
-    }
+    struct export_sums *sums = source->sums = NEW(struct export_sums);
     sums->directory = directory;
     sha256_begin(&sums->hash);
     const int fd = unnamed_file_create(directory);

@@ -18,6 +18,6 @@ void export_sums_end_file(struct export_source *source, const char *path);
 void export_sums_list(struct export_source *source, const char *path, const uint8_t *sha256);
 
 /* Appends the next part of the list, and returns false at its end. Later files are not listed. */
-bool export_sums_read(struct export_source *source, struct buf *out);
+[[nodiscard]] bool export_sums_read(struct export_source *source, struct buf *out);
 
 #endif

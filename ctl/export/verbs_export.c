@@ -178,14 +178,8 @@ static int record_event(struct cluster *cluster, const struct export_source *sou
         request.before_unix_ms = selection->before_ms;
     }
     struct answer refusal = {0};
-    const struct cluster_call call = {.kind = CALL_REPEATABLE,
-                                      .path = "/raftogram.v1.Cluster/Export",
-                                      .refusal = &refusal,
-                                      .request = &request.base,
-                                      .response = &raftogram__v1__export_response__descriptor};
-    ProtobufCMessage *response = NULL;
-    const int code = cluster_call(cluster, &call, &response);
-    protobuf_c_message_free_unpacked(response, NULL);
+    const int code =
+        CLUSTER_CALL(cluster, CALL_REPEATABLE, "Export", &request.base, NULL, .refusal = &refusal);
     if (refusal.code == GRPC_STATUS_OK) {
         return code;
     }
