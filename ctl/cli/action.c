@@ -35,3 +35,21 @@ int action_run(const struct action *action, struct cluster *cluster,
     }
     return action->run(cluster, arguments);
 }
+
+int action_dispatch(const struct action *actions, size_t count, struct cluster *cluster,
+                    const struct arguments *arguments)
+{
+    const struct action *action = action_find(actions, count, arguments);
+    if (action != NULL) {
+        return action_run(action, cluster, arguments);
+    }
+    SCOPED(buf) names = {};
+    for (size_t i = 0; i < count; i++) {
+        const char *separator = i + 1 < count ? ", " : " or ";
+        buf_printf(&names, "%s%s", i > 0 ? separator : "", actions[i].name);
+    }
+    const char *verb = arguments->verb->name;
+    complain("%s is followed by %s, not by \"%s\"; see raftogramctl %s -h", verb, buf_text(&names),
+             arguments->operands[0], verb);
+    return EXIT_USAGE;
+}

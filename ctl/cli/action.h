@@ -21,4 +21,8 @@ const struct action *action_find(const struct action *actions, size_t count,
 [[nodiscard]] int action_run(const struct action *action, struct cluster *cluster,
                              const struct arguments *arguments);
 
+/* Runs the action that the first operand names, or else lists the names in a complaint. */
+[[nodiscard]] int action_dispatch(const struct action *actions, size_t count,
+                                  struct cluster *cluster, const struct arguments *arguments);
+
 #endif

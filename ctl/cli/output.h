@@ -21,6 +21,11 @@ struct table {
     struct buf text; /* the cells, each ended by NUL */
 };
 
+/* Initializes a table with these headers, which last until the end of the block. */
+#define TABLE(...)                                  \
+    {.headers = (const char *const[]){__VA_ARGS__}, \
+     .columns = sizeof((const char *const[]){__VA_ARGS__}) / sizeof(char *)}
+
 void table_add(struct table *table, struct bytes text);
 void table_add_text(struct table *table, const char *text);
 void table_add_number(struct table *table, uint64_t value);

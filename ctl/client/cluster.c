@@ -1120,6 +1120,13 @@ void *cluster_call_at(struct cluster *cluster, size_t index, const struct cluste
     return attempt(cluster, call, buf_bytes(&request), now_ns() + timeout_ms * NS_PER_MS, answer);
 }
 
+void *cluster_try(struct cluster *cluster, const char *method, const ProtobufCMessage *request,
+                  uint64_t timeout_ms, struct answer *answer)
+{
+    const struct cluster_call call = {.method = method, .request = request};
+    return cluster_call_at(cluster, cluster->current, &call, timeout_ms, answer);
+}
+
 /* Finds out which nodes answer. Returns false, with the answer, when there are only wrong ports. */
 static bool look_around(struct cluster *cluster, size_t first, struct attempts *attempts,
                         struct answer *answer)

@@ -215,6 +215,10 @@ const char *cluster_address(const struct cluster *cluster, size_t index);
 /* Calls that node alone, once. Returns the response, or NULL on failure: `answer` says why. */
 void *cluster_call_at(struct cluster *cluster, size_t index, const struct cluster_call *call,
                       uint64_t timeout_ms, struct answer *answer);
+/* The same at the node that answered last, for a call whose failure must not stop the command. */
+[[nodiscard]] void *cluster_try(struct cluster *cluster, const char *method,
+                                const ProtobufCMessage *request, uint64_t timeout_ms,
+                                struct answer *answer);
 /* Returns the index of the address that answered last. */
 size_t cluster_current(const struct cluster *cluster);
 /* The cluster's to keep; NULL: `fault` says why. Forgets the backoff of earlier dials, and waits
