@@ -131,10 +131,8 @@ static bool prepare_message(struct work *work)
     }
     Raftogram__V1__SendMessageRequest message = *request->message;
     if (strcmp(message.author_id, work->call->caller.principal->subject) != 0) {
-        dispatch_status_set(&work->call->status, DISPATCH_PERMISSION_DENIED, "AUTHOR_MISMATCH",
-                            "nobody can schedule a message for somebody else");
-        dispatch_finish_work(work, NULL);
-        return false;
+        return work_fail(work, DISPATCH_PERMISSION_DENIED, "AUTHOR_MISMATCH",
+                         "nobody can schedule a message for somebody else");
     }
     if (request->is_reminder) {
         message.channel_id = message.author_id; /* as in scheduled_message() */
@@ -162,8 +160,7 @@ static void respond_from_request(struct work *work)
 {
     const Raftogram__V1__ScheduleMessageRequest *request = (const void *)work->call->request;
     Raftogram__V1__Scheduled scheduled = RAFTOGRAM__V1__SCHEDULED__INIT;
-    char id[SCHEDULED_ID_HEX_BYTES + 1];
-    scheduled.scheduled_id = scheduled_id_write(work->request.result.sequence, id);
+    scheduled.scheduled_id = scheduled_id_write(&work->arena, work->request.result.sequence);
     scheduled.message = request->message;
     scheduled.send_unix_ms = request->send_unix_ms;
     scheduled.is_reminder = request->is_reminder;
@@ -174,15 +171,13 @@ static void respond_from_request(struct work *work)
 static void respond_to_repeat(struct catch_up *catch_up, const struct dispatch_status *status)
 {
     struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
-    struct scheduled_row *row = NULL;
+    SCOPED(scheduled_row) row = {};
     (void)status; /* without a leader, what this node knows decides */
-    if (scheduled_row_create(work->dispatch->chat, subject_of(work), work->request.result.sequence,
-                             &row) == 0) {
-        respond(work, &row->scheduled);
+    if (scheduled_row_load(work, work->request.result.sequence, &row) == 0) {
+        respond(work, &row.scheduled);
     } else {
         respond_from_request(work);
     }
-    scheduled_row_destroy(row);
 }
 
 static void schedule_applied(struct work *work)
@@ -217,15 +212,6 @@ static bool cancel_prepare(struct work *work)
         work, &(struct scheduled_change){.removed_id = read_removed_id(request->scheduled_id)});
 }
 
-static void cancel_applied(struct work *work)
-{
-    Raftogram__V1__CancelScheduledResponse response =
-        RAFTOGRAM__V1__CANCEL_SCHEDULED_RESPONSE__INIT;
-    if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, &response.base);
-    }
-}
-
 /* ---- ListScheduled ---- */
 
 struct listing {
@@ -233,10 +219,15 @@ struct listing {
     size_t id_count;
     size_t size_bytes;
     uint64_t ids[SCHEDULED_MAX];
-    struct scheduled_row *rows[SCHEDULED_MAX];
-    Raftogram__V1__Scheduled *scheduled[SCHEDULED_MAX];
-    Raftogram__V1__File *files[SCHEDULED_MAX * MESSAGE_FILES_MAX];
+    struct scheduled_row rows[SCHEDULED_MAX];
 };
+
+static void listing_finish(struct listing *listing)
+{
+    for (size_t i = 0; i < listing->id_count; i++) {
+        scheduled_row_finish(&listing->rows[i]);
+    }
+}
 
 static bool list_prepare(struct work *work)
 {
@@ -263,35 +254,29 @@ static int take_id(void *context, struct bytes key, struct bytes value)
     return 0;
 }
 
-static int add_row(const struct work *work, struct listing *listing, size_t position)
+static int add_row(struct work *work, struct listing *listing, size_t position)
 {
     const Raftogram__V1__ListScheduledRequest *request = (const void *)work->call->request;
     Raftogram__V1__ListScheduledResponse *response = &listing->response;
-    struct chat *chat = work->dispatch->chat;
-    int rc = scheduled_row_create(chat, subject_of(work), listing->ids[position],
-                                  &listing->rows[position]);
+    struct scheduled_row *row = &listing->rows[position];
+    const int rc = scheduled_row_load(work, listing->ids[position], row);
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc; /* it has just been sent */
     }
-    struct scheduled_row *row = listing->rows[position];
     listing->size_bytes += row->content.size;
     response->has_more = response->n_scheduled == work_clamp_limit(request->limit) ||
                          (response->n_scheduled > 0 && listing->size_bytes > LISTED_BYTES_MAX);
     if (response->has_more) {
         return 0;
     }
-    listing->scheduled[response->n_scheduled++] = &row->scheduled;
-    rc = request->with_files ? scheduled_row_load_files(chat, row) : 0;
-    for (size_t i = 0; i < row->file_count; i++) {
-        listing->files[response->n_files++] = &row->files[i].message;
-    }
-    return rc;
+    PROTO_ADD_VALUE(&work->arena, response, scheduled, &row->scheduled);
+    return request->with_files ? scheduled_row_add_files(work, row, response) : 0;
 }
 
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListScheduledRequest *request = (const void *)work->call->request;
-    struct listing listing = {.response = RAFTOGRAM__V1__LIST_SCHEDULED_RESPONSE__INIT};
+    SCOPED(listing) listing = {.response = RAFTOGRAM__V1__LIST_SCHEDULED_RESPONSE__INIT};
     uint64_t after_id = 0;
     (void)scheduled_id_read(request->after_scheduled_id, &after_id);
     const struct record_key after = RECORD_KEY(scheduled_record, subject_of(work), after_id);
@@ -301,16 +286,7 @@ static void list_read(struct work *work)
     for (size_t i = 0; rc == 0 && i < listing.id_count && !listing.response.has_more; i++) {
         rc = add_row(work, &listing, i);
     }
-    listing.response.scheduled = listing.scheduled;
-    listing.response.files = listing.files;
-    if (rc == 0) {
-        dispatch_finish_work(work, &listing.response.base);
-    } else {
-        work_finish_with_error(work, rc);
-    }
-    for (size_t i = 0; i < listing.id_count; i++) {
-        scheduled_row_destroy(listing.rows[i]);
-    }
+    work_respond(work, rc, &listing.response.base);
 }
 
 const struct method_row scheduled_methods[] = {
@@ -320,6 +296,6 @@ const struct method_row scheduled_methods[] = {
     METHOD(LIST_SCHEDULED, "ListScheduled", ANY_CALLER, 0, list_prepare, work_finish_with_outcome,
            list_read),
     METHOD(CANCEL_SCHEDULED, "CancelScheduled", ANY_CALLER, METHOD_WRITES | METHOD_NO_ALLOWANCE,
-           cancel_prepare, cancel_applied, .activity = "Changing what is scheduled"),
+           cancel_prepare, work_respond_empty, .activity = "Changing what is scheduled"),
     {0},
 };
