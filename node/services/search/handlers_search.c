@@ -3,13 +3,12 @@
 #include "base/base64.h"
 #include "base/errors.h"
 #include "base/thread.h"
+#include "base/unconst.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/extras_rows.h"
 #include "search/search.h"
 #include "services/search/search.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -25,13 +24,16 @@
 
 /* ---- page tokens ---- */
 
-static void encode_token(const struct search_place *place, struct buf *out)
+static char *encode_token(struct arena *arena, const struct search_place *place)
 {
+    SCOPED(buf) text = {};
     uint8_t token[TOKEN_BYTES] = {TOKEN_VERSION};
     store_u64(token + 1, (uint64_t)place->timestamp_ms);
     store_u64(token + 9, place->channel_number);
     store_u64(token + 17, place->sequence);
-    base64_append(out, (struct bytes){token, sizeof(token)}, BASE64_URL);
+    base64_append(&text, (struct bytes){token, sizeof(token)}, BASE64_URL);
+    arena->has_failed |= buf_failed(&text);
+    return arena_text(arena, buf_bytes(&text));
 }
 
 static bool decode_token(const char *text, struct search_place *out)
@@ -96,9 +98,8 @@ static void search_applied(struct work *work)
         work_finish_with_outcome(work);
         return;
     }
-    dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "SEARCH_DISABLED",
-                        "search is off on this node: set search.enabled");
-    dispatch_finish_work(work, NULL);
+    work_fail(work, DISPATCH_FAILED_PRECONDITION, "SEARCH_DISABLED",
+              "search is off on this node: set search.enabled");
 }
 
 /* ---- the response ---- */
@@ -108,105 +109,90 @@ struct hit_rows {
     struct stored_messages *messages;
     struct message_page *latest; /* the edit of each, if it has one: for its mentions */
     struct stored_messages *latest_messages;
-    Raftogram__V1__SearchHit rows[PAGE_LIMIT_MAX];
-    Raftogram__V1__SearchHit *list[PAGE_LIMIT_MAX];
-    struct buf texts; /* each ends with a NUL */
-    struct buf token;
-    char forms[2 * SEARCH_FORMS_BYTES_MAX];
 };
 
-/* A string of protobuf-c ends at a NUL, so those in a text become spaces. */
-static void add_text(struct buf *texts, struct bytes text)
+static void hit_rows_finish(struct hit_rows *rows)
 {
-    size_t start = texts->size;
-    buf_append(texts, text.data, text.size);
-    for (size_t i = start; i < texts->size; i++) {
-        texts->data[i] = texts->data[i] != '\0' ? texts->data[i] : ' ';
-    }
-    buf_append_byte(texts, '\0');
-}
-
-static int fill_rows(const struct search_result *result, struct hit_rows *out)
-{
-    out->originals = page_create(result->count);
-    out->latest = page_create(result->count);
-    for (size_t i = 0; i < result->count && out->originals != NULL && out->latest != NULL; i++) {
-        const struct search_hit *hit = &result->hits[i];
-        out->originals->messages[out->originals->count++] = message_ref(hit->content.original);
-        out->latest->messages[out->latest->count++] =
-            message_ref(hit->content.edit != NULL ? hit->content.edit : hit->content.original);
-        add_text(&out->texts, conversation_plain_id(bytes_of_text(hit->channel_id)));
-        add_text(&out->texts, content_text(&hit->content));
-        add_text(&out->texts, content_editor_id(&hit->content));
-    }
-    if (result->has_more) {
-        encode_token(&result->end, &out->token);
-    }
-    buf_append_byte(&out->token, '\0');
-    out->messages = out->originals != NULL ? stored_messages_create(out->originals) : NULL;
-    out->latest_messages = out->latest != NULL ? stored_messages_create(out->latest) : NULL;
-    if (out->messages == NULL || out->latest_messages == NULL || buf_failed(&out->texts) ||
-        buf_failed(&out->token)) {
-        return ERR_NOMEM;
-    }
-    char *text = (char *)out->texts.data;
-    for (size_t i = 0; i < result->count; i++) {
-        Raftogram__V1__SearchHit *row = out->list[i] = &out->rows[i];
-        raftogram__v1__search_hit__init(row);
-        row->message = out->messages->list[i];
-        if (result->hits[i].content.edit != NULL) {
-            const Raftogram__V1__StoredMessage *edit = out->latest_messages->list[i];
-            row->message->payload.len = 0;
-            extras_rows_take_edit(row->message, edit);
-        }
-        row->channel_id = text;
-        row->text = text + strlen(text) + 1;
-        text = row->text + strlen(row->text) + 1;
-        if (text[0] != '\0') {
-            row->editor_case = RAFTOGRAM__V1__SEARCH_HIT__EDITOR_EDITOR_ID;
-            row->editor_id = text;
-        }
-        text += strlen(text) + 1;
-    }
-    return 0;
-}
-
-static void respond(struct work *work, const struct search_result *result)
-{
-    struct hit_rows *rows = calloc(1, sizeof(*rows));
-    if (rows == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
-    int rc = fill_rows(result, rows);
-    if (rc != 0) {
-        work_finish_with_error(work, rc);
-    } else {
-        Raftogram__V1__SearchMessagesResponse response =
-            RAFTOGRAM__V1__SEARCH_MESSAGES_RESPONSE__INIT;
-        response.n_hits = result->count;
-        response.hits = rows->list;
-        response.next_page_token = (char *)rows->token.data;
-        response.is_partial = result->is_partial;
-        if (result->forms.size > 0) {
-            snprintf(rows->forms, sizeof(rows->forms), "%.*s", (int)result->forms.size - 2,
-                     (const char *)result->forms.data + 1);
-            response.forms_case = RAFTOGRAM__V1__SEARCH_MESSAGES_RESPONSE__FORMS_MATCHED_FORMS;
-            response.matched_forms = rows->forms;
-        }
-        if (is_filtered((const void *)work->call->request)) {
-            response.filter_case = RAFTOGRAM__V1__SEARCH_MESSAGES_RESPONSE__FILTER_IS_FILTERED;
-            response.is_filtered = true;
-        }
-        dispatch_finish_work(work, &response.base);
-    }
     stored_messages_destroy(rows->messages);
     page_unref(rows->originals);
     stored_messages_destroy(rows->latest_messages);
     page_unref(rows->latest);
-    buf_finish(&rows->texts);
-    buf_finish(&rows->token);
-    free(rows);
+}
+
+/* Returns false without memory. */
+static bool load_rows(const struct search_result *result, struct hit_rows *out)
+{
+    out->originals = page_create(result->count);
+    out->latest = page_create(result->count);
+    if (out->originals == NULL || out->latest == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < result->count; i++) {
+        const struct content *content = &result->hits[i].content;
+        out->originals->messages[out->originals->count++] = message_ref(content->original);
+        out->latest->messages[out->latest->count++] =
+            message_ref(content->edit != NULL ? content->edit : content->original);
+    }
+    out->messages = stored_messages_create(out->originals);
+    out->latest_messages = stored_messages_create(out->latest);
+    return out->messages != NULL && out->latest_messages != NULL;
+}
+
+/* A string of protobuf-c ends at a NUL, so those in a text become spaces. */
+static char *copy_text(struct arena *arena, struct bytes text)
+{
+    const struct bytes copy = arena_copy(arena, text);
+    char *out = unconst(copy.data);
+    for (size_t i = 0; i < copy.size; i++) {
+        out[i] = out[i] != '\0' ? out[i] : ' ';
+    }
+    return out;
+}
+
+static void fill_hit(struct arena *arena, const struct search_hit *hit,
+                     const Raftogram__V1__StoredMessage *latest, Raftogram__V1__SearchHit *out)
+{
+    if (hit->content.edit != NULL) {
+        out->message->payload.len = 0;
+        extras_rows_take_edit(out->message, latest);
+    }
+    out->channel_id = copy_text(arena, conversation_plain_id(bytes_of_text(hit->channel_id)));
+    out->text = copy_text(arena, content_text(&hit->content));
+    const struct bytes editor_id = content_editor_id(&hit->content);
+    if (editor_id.size > 0) {
+        out->editor_case = RAFTOGRAM__V1__SEARCH_HIT__EDITOR_EDITOR_ID;
+        out->editor_id = copy_text(arena, editor_id);
+    }
+}
+
+static void respond(struct work *work, const struct search_result *result)
+{
+    Raftogram__V1__SearchMessagesResponse response = RAFTOGRAM__V1__SEARCH_MESSAGES_RESPONSE__INIT;
+    struct arena *arena = &work->arena;
+    SCOPED(hit_rows) rows = {};
+    if (!load_rows(result, &rows)) {
+        work_finish_with_error(work, ERR_NOMEM);
+        return;
+    }
+    for (size_t i = 0; i < result->count; i++) {
+        Raftogram__V1__SearchHit *hit = PROTO_ADD(arena, &response, hits);
+        hit->message = rows.messages->list[i];
+        fill_hit(arena, &result->hits[i], rows.latest_messages->list[i], hit);
+    }
+    if (result->has_more) {
+        response.next_page_token = encode_token(arena, &result->end);
+    }
+    response.is_partial = result->is_partial;
+    if (result->forms.size > 0) {
+        response.forms_case = RAFTOGRAM__V1__SEARCH_MESSAGES_RESPONSE__FORMS_MATCHED_FORMS;
+        response.matched_forms = arena_printf(arena, "%.*s", (int)result->forms.size - 2,
+                                              (const char *)result->forms.data + 1);
+    }
+    if (is_filtered((const void *)work->call->request)) {
+        response.filter_case = RAFTOGRAM__V1__SEARCH_MESSAGES_RESPONSE__FILTER_IS_FILTERED;
+        response.is_filtered = true;
+    }
+    dispatch_finish_work(work, &response.base);
 }
 
 /* ---- the search ---- */
@@ -325,21 +311,18 @@ static void serve(const struct search_job *job)
         !find_named_channel(work, request->channel_id, &channel)) {
         return;
     }
-    struct search_result result;
+    SCOPED(search_result) result = {};
     int rc = find(job, bytes_of_text(channel.id), &result);
     if (rc == 0) {
         respond(work, &result);
     } else if (rc == ERR_TIMEOUT && is_cancelled(work->call)) {
-        dispatch_status_set(&work->call->status, DISPATCH_CANCELLED, NULL, "the client has gone");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_CANCELLED, NULL, "the client has gone");
     } else if (rc == ERR_TIMEOUT) {
-        dispatch_status_set(&work->call->status, DISPATCH_DEADLINE_EXCEEDED, NULL,
-                            "the search took too long: add a word, a channel or a time range");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_DEADLINE_EXCEEDED, NULL,
+                  "the search took too long: add a word, a channel or a time range");
     } else {
         work_finish_with_error(work, rc);
     }
-    search_result_finish(&result);
 }
 
 static atomic_uint *running_count(const struct dispatch *dispatch)
@@ -349,23 +332,19 @@ static atomic_uint *running_count(const struct dispatch *dispatch)
 
 static void run_search(void *context)
 {
-    struct search_job *job = context;
-    struct dispatch *dispatch = job->work->dispatch;
+    const struct search_job job = *(struct search_job *)context; /* the copy outlasts the call */
+    struct dispatch *dispatch = job.work->dispatch;
     (void)pthread_setname_np(pthread_self(), "search");
     thread_lower_priority(SEARCH_PRIORITY);
-    serve(job);
+    serve(&job);
     atomic_fetch_sub(running_count(dispatch), 1);
-    clients_leave(dispatch->clients, job->client, CLIENT_SEARCH);
-    free(job);
+    clients_leave(dispatch->clients, job.client, CLIENT_SEARCH);
 }
 
 static bool start_thread(struct work *work, struct client *client)
 {
     struct dispatch *dispatch = work->dispatch;
-    struct search_job *job = malloc(sizeof(*job));
-    if (job == NULL) {
-        return false;
-    }
+    struct search_job *job = ARENA_NEW(&work->arena, *job);
     *job = (struct search_job){work, client};
     const bool has_few =
         clients_count(dispatch->clients, client, CLIENT_SEARCH) <= RESERVED_CLIENT_SEARCHES;
@@ -373,7 +352,6 @@ static bool start_thread(struct work *work, struct client *client)
     if (atomic_fetch_add(running_count(dispatch), 1) >= limit ||
         dispatch_run_apart(dispatch, run_search, job) != 0) {
         atomic_fetch_sub(running_count(dispatch), 1);
-        free(job);
         return false;
     }
     return true;
@@ -388,9 +366,8 @@ static void search_read(struct work *work)
         dispatch_finish_work(work, NULL);
     } else if (!start_thread(work, client)) {
         clients_leave(clients, client, CLIENT_SEARCH);
-        dispatch_status_set(&call->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
-                            "too many searches are running: try again later");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                  "too many searches are running: try again later");
     }
 }
 
