@@ -30,8 +30,7 @@ static int find_direct(const struct work *work, const char *bot_id, char out[PRI
 {
     const char *user_id = work->call->caller.principal->subject;
     const bool is_first = strcmp(user_id, bot_id) < 0;
-    SCOPED(buf) people = {};
-    SCOPED(buf) id = {};
+    SCOPED(buf) people = {}, id = {};
     account_list_add(&people, bytes_of_text(is_first ? user_id : bot_id));
     account_list_add(&people, bytes_of_text(is_first ? bot_id : user_id));
     int rc = buf_failed(&people)

@@ -113,7 +113,7 @@ static int read_root(json_t *root, bool is_home, struct buf *memory, struct view
 int view_read_content(const char *text, bool is_home, struct buf *memory, struct view *view,
                       struct dispatch_status *status)
 {
-    json_t *root = NULL;
+    json_auto_t *root = NULL;
     int rc = strlen(text) <= VIEW_CONTENT_BYTES_MAX ? blocks_parse(bytes_of_text(text), &root)
                                                     : ERR_FULL;
     if (rc == ERR_INVALID) {
@@ -121,7 +121,6 @@ int view_read_content(const char *text, bool is_home, struct buf *memory, struct
     }
     if (rc == 0) {
         rc = read_root(root, is_home, memory, view, status);
-        json_decref(root);
     }
     return rc == ERR_FULL ? refuse(status, "PAYLOAD_TOO_LARGE", "a view must be at most 256 KiB")
                           : rc;
@@ -130,7 +129,7 @@ int view_read_content(const char *text, bool is_home, struct buf *memory, struct
 int view_read_errors(const char *text, struct buf *memory, struct view *view,
                      struct dispatch_status *status)
 {
-    json_t *errors = NULL;
+    json_auto_t *errors = NULL;
     int rc = strlen(text) <= VIEW_ERRORS_BYTES_MAX ? blocks_parse(bytes_of_text(text), &errors)
                                                    : ERR_INVALID;
     if (rc == 0) {
@@ -139,7 +138,6 @@ int view_read_errors(const char *text, struct buf *memory, struct view *view,
             rc = json_is_string(json_object_iter_value(at)) ? rc : ERR_INVALID;
         }
         json_append_value(memory, errors);
-        json_decref(errors);
         view->errors = buf_bytes(memory);
     }
     if (rc == ERR_INVALID || memory->size > VIEW_ERRORS_BYTES_MAX) {

@@ -109,9 +109,7 @@ static int select_own(struct work *work, const Raftogram__V1__GetViewsRequest *r
 static void respond(struct work *work, struct selection *selection)
 {
     Raftogram__V1__GetViewsResponse response = RAFTOGRAM__V1__GET_VIEWS_RESPONSE__INIT;
-    Raftogram__V1__View *list[LEDGER_DEPTH_MAX];
-    struct view_row rows[LEDGER_DEPTH_MAX] = {0};
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < selection->count; i++) {
         const enum ledger_state state = state_of(selection, selection->ids[i]);
@@ -119,23 +117,14 @@ static void respond(struct work *work, struct selection *selection)
         rc = views_find(work->dispatch->chat, &selection->pair, selection->ids[i], &memory, &view);
         if (rc == 0) {
             view.errors.size = state == LEDGER_REJECTED ? view.errors.size : 0;
-            rc = view_row_fill(&view, selection->side, &rows[i]);
-            rows[i].view.is_submitted = state == LEDGER_SUBMITTED;
-            list[response.n_views++] = &rows[i].view;
+            Raftogram__V1__View *row = PROTO_ADD(&work->arena, &response, views);
+            view_row_fill(&work->arena, &view, selection->side, row);
+            row->is_submitted = state == LEDGER_SUBMITTED;
         }
         rc = rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    response.views = list;
     response.version = selection->version;
-    if (rc == 0) {
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
-    }
-    buf_finish(&memory);
-    for (size_t i = 0; i < LEDGER_DEPTH_MAX; i++) {
-        buf_finish(&rows[i].texts);
-    }
+    work_respond(work, rc, &response.base);
 }
 
 static bool is_for_app(const Raftogram__V1__GetViewsRequest *request)

@@ -10,11 +10,18 @@
 
 struct reading {
     Raftogram__V1__ReadInteractionResponse response;
+    struct arena *arena;
     struct trigger trigger;
-    struct view_row row;
     struct message_page *page; /* the original, then its latest edit */
     struct stored_messages *messages;
 };
+
+static void reading_finish(struct reading *reading)
+{
+    stored_messages_destroy(reading->messages);
+    page_unref(reading->page);
+    message_unref(reading->trigger.message);
+}
 
 static int read_view(struct chat *chat, struct record_key key, struct reading *reading)
 {
@@ -22,9 +29,9 @@ static int read_view(struct chat *chat, struct record_key key, struct reading *r
     struct view view;
     int rc = chat_find_value(chat, &memory, &modal_record, &view, key);
     if (rc == 0) {
-        rc = view_row_fill(&view, VIEW_FOR_APP, &reading->row);
-        reading->response.view = &reading->row.view;
-        reading->response.values = reading->row.values;
+        view_row_fill(reading->arena, &view, VIEW_FOR_APP,
+                      PROTO_SET(reading->arena, &reading->response, view));
+        reading->response.values = arena_text(reading->arena, view.values);
     }
     return rc;
 }
@@ -141,7 +148,8 @@ static int read_reference(struct dispatch *dispatch, struct reading *reading)
 static void read_interaction(struct work *work)
 {
     const Raftogram__V1__ReadInteractionRequest *request = (const void *)work->call->request;
-    struct reading reading = {.response = RAFTOGRAM__V1__READ_INTERACTION_RESPONSE__INIT};
+    SCOPED(reading) reading = {.arena = &work->arena};
+    raftogram__v1__read_interaction_response__init(&reading.response);
     struct channel_info direct;
     if (!work_find_channel(work, request->channel_id, &direct)) {
         return;
@@ -151,21 +159,12 @@ static void read_interaction(struct work *work)
     if (rc == 0) {
         rc = read_reference(work->dispatch, &reading);
     }
-    if (rc == 0) {
-        dispatch_finish_work(work, &reading.response.base);
-    } else if (rc == ERR_NOT_FOUND || rc == ERR_TRIMMED) {
-        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "TARGET_NOT_FOUND",
-                            "that is no interaction for the caller, or what it refers to is gone");
-        dispatch_finish_work(work, NULL);
+    if (rc == ERR_NOT_FOUND || rc == ERR_TRIMMED) {
+        work_fail(work, DISPATCH_NOT_FOUND, "TARGET_NOT_FOUND",
+                  "that is no interaction for the caller, or what it refers to is gone");
     } else {
-        work_finish_with_error(work, rc);
+        work_respond(work, rc, &reading.response.base);
     }
-    if (reading.messages != NULL) {
-        stored_messages_destroy(reading.messages);
-    }
-    page_unref(reading.page);
-    buf_finish(&reading.row.texts);
-    message_unref(reading.trigger.message);
 }
 
 static bool prepare(struct work *work)

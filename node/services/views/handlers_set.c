@@ -173,18 +173,11 @@ static void respond(struct work *work)
     }
     const struct view_write *write = work->kept;
     Raftogram__V1__SetViewResponse response = RAFTOGRAM__V1__SET_VIEW_RESPONSE__INIT;
-    struct view_row row = {0};
-    int rc = 0;
     if (write->change.operation <= VIEW_PUBLISH) {
-        rc = view_row_fill(&write->change.view, VIEW_FOR_APP, &row);
-        response.view = &row.view;
+        view_row_fill(&work->arena, &write->change.view, VIEW_FOR_APP,
+                      PROTO_SET(&work->arena, &response, view));
     }
-    if (rc == 0) {
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
-    }
-    buf_finish(&row.texts);
+    dispatch_finish_work(work, &response.base);
 }
 
 const struct method_row views_set_methods[] = {

@@ -71,7 +71,7 @@ static bool add_values(struct view_write *write, const json_t *root,
     struct view_change *change = &write->change;
     const bool is_submission = change->operation == VIEW_USE_SUBMIT;
     const char *given = change->view.id == change->view_id ? request_of(write->work)->values : "";
-    json_t *values = NULL;
+    json_auto_t *values = NULL;
     if (!choices_check_values(write->work, root, given, used, is_submission, &values)) {
         return false;
     }
@@ -80,7 +80,6 @@ static bool add_values(struct view_write *write, const json_t *root,
         (void)blocks_walk(root, add_answer_channel,
                           &(struct answer_channels){values, &write->texts, 0});
     }
-    json_decref(values);
     change->view.errors = (struct bytes){0};
     change->view.values = buf_bytes(&write->values);
     change->answer_channel_ids = buf_bytes(&write->texts);
@@ -205,12 +204,9 @@ static bool plan(struct view_write *write)
         forget_content(write);
         return true;
     }
-    json_t *root = NULL;
+    json_auto_t *root = NULL;
     rc = blocks_parse(change->view.content, &root);
-    const bool is_planned =
-        rc == 0 ? plan_with_root(write, root) : views_fail(work, rc, COMMAND_VIEW_NOT_FOUND);
-    json_decref(root);
-    return is_planned;
+    return rc == 0 ? plan_with_root(write, root) : views_fail(work, rc, COMMAND_VIEW_NOT_FOUND);
 }
 
 static void start(struct work *work)

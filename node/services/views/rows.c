@@ -1,5 +1,4 @@
 /* A view as clients get it. */
-#include "base/errors.h"
 #include "base/hex.h"
 #include "services/views/views_internal.h"
 
@@ -50,44 +49,31 @@ uint64_t view_hash_read(const char *text)
     return hex_read(text, sizeof(data), data) && load_u64(data) != 0 ? load_u64(data) : 1;
 }
 
-int view_row_fill(const struct view *view, enum view_side side, struct view_row *row)
+static char *id_text(struct arena *arena, const struct view_pair *pair, uint64_t id)
 {
-    enum { PERSON_FIELDS = 5 };
+    return arena_text(arena, bytes_of_text(view_id_of(pair, id).text));
+}
+
+void view_row_fill(struct arena *arena, const struct view *view, enum view_side side,
+                   Raftogram__V1__View *out)
+{
     const struct view_pair pair = view_pair_of(view->bot_id, view->user_id);
-    const struct view_id id = view_id_of(&pair, view->id);
-    const struct view_id root_id = view_id_of(&pair, view->root_id);
-    const struct view_id previous_id = view_id_of(&pair, view->previous_id);
-    uint8_t data[sizeof(uint64_t)];
-    char hash[2 * sizeof(data) + 1];
-    store_u64(data, view->hash);
-    hex_write(data, sizeof(data), hash);
-    const struct {
-        char **field;
-        struct bytes text;
-    } parts[] = {
-        {&row->view.view_id, bytes_of_text(id.text)},
-        {&row->view.bot_id, view->bot_id},
-        {&row->view.content, view->content},
-        {&row->view.hash, bytes_of_text(hash)},
-        {&row->view.errors, view->errors},
-        [PERSON_FIELDS] = {&row->view.private_metadata, view->private_metadata},
-        {&row->view.callback_id, view->callback_id},
-        {&row->view.external_id, view->external_id},
-        {&row->view.root_view_id, bytes_of_text(root_id.text)},
-        {&row->view.previous_view_id,
-         bytes_of_text(view->previous_id != 0 ? previous_id.text : "")},
-        {&row->values, view->values},
-    };
-    const size_t count = side == VIEW_FOR_APP ? sizeof(parts) / sizeof(parts[0]) : PERSON_FIELDS;
-    for (size_t i = 0; i < count; i++) {
-        account_list_add(&row->texts, parts[i].text);
+    uint8_t hash[sizeof(uint64_t)];
+    store_u64(hash, view->hash);
+    out->hash = arena_new(arena, 2 * sizeof(hash) + 1);
+    hex_write(hash, sizeof(hash), out->hash);
+    out->view_id = id_text(arena, &pair, view->id);
+    out->bot_id = arena_text(arena, view->bot_id);
+    out->content = arena_text(arena, view->content);
+    out->errors = arena_text(arena, view->errors);
+    if (side != VIEW_FOR_APP) {
+        return;
     }
-    if (buf_failed(&row->texts)) {
-        return ERR_NOMEM;
+    out->private_metadata = arena_text(arena, view->private_metadata);
+    out->callback_id = arena_text(arena, view->callback_id);
+    out->external_id = arena_text(arena, view->external_id);
+    out->root_view_id = id_text(arena, &pair, view->root_id);
+    if (view->previous_id != 0) {
+        out->previous_view_id = id_text(arena, &pair, view->previous_id);
     }
-    raftogram__v1__view__init(&row->view);
-    for (size_t i = 0, at = 0; i < count; at += parts[i++].text.size + 1) {
-        *parts[i].field = (char *)row->texts.data + at;
-    }
-    return 0;
 }

@@ -24,19 +24,13 @@ struct view_id {
     char text[1 + 2 * (ACCOUNT_KEY_BYTES + sizeof(uint64_t)) + 1];
 };
 struct view_id view_id_of(const struct view_pair *pair, uint64_t id);
-bool view_id_read(const char *text, struct bytes caller_id, enum view_side side,
-                  struct view_pair *pair, uint64_t *id);
+[[nodiscard]] bool view_id_read(const char *text, struct bytes caller_id, enum view_side side,
+                                struct view_pair *pair, uint64_t *id);
 /* Returns 0 for an empty text, and for a malformed one a hash that no view has. */
 uint64_t view_hash_read(const char *text);
 
-/* Zeroed at first. Finish `texts` in every case. */
-struct view_row {
-    Raftogram__V1__View view;
-    char *values;
-    struct buf texts;
-};
-/* Errors: ERR_NOMEM. */
-[[nodiscard]] int view_row_fill(const struct view *view, enum view_side side, struct view_row *row);
+void view_row_fill(struct arena *arena, const struct view *view, enum view_side side,
+                   Raftogram__V1__View *out);
 
 /* ---- lookups.c. Errors: ERR_NOT_FOUND, those of the store ---- */
 

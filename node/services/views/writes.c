@@ -1,5 +1,4 @@
 /* The steps of a write that reads state and parses JSON first, in its caller's turn on a reader. */
-#include "base/errors.h"
 #include "base/memory.h"
 #include "services/views/views_internal.h"
 
@@ -23,15 +22,13 @@ static void plan_and_submit(struct reader_job *job, struct reader *reader)
     if (!work_confirm_caller(work) || !write->plan(write)) {
         return;
     }
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     view_change_encode(&write->change, &value);
     struct command command = {.kind = COMMAND_VIEW, .value = buf_bytes(&value)};
     work_name_sender(work, &command);
     work->command.failed |= buf_failed(&value) || buf_failed(&write->texts) ||
                             buf_failed(&write->values) || buf_failed(&write->interaction);
-    const bool is_prepared = work_prepare_command(work, &command);
-    buf_finish(&value);
-    if (is_prepared) {
+    if (work_prepare_command(work, &command)) {
         work_submit(work);
     }
 }
