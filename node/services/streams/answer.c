@@ -37,13 +37,12 @@ const char *streams_find_chunks_error(struct bytes chunks)
     if (chunks.size == 0 || chunks.size > STREAM_CHUNKS_BYTES_MAX) {
         return chunks.size == 0 ? NULL : "chunks must be at most 24 KiB";
     }
-    json_t *root = parse_chunks(chunks);
+    json_auto_t *root = parse_chunks(chunks);
     const json_t *list = json_object_get(root, "blocks");
     const char *error = json_is_array(list) ? NULL : "chunks must be a JSON list";
     for (size_t i = 0; error == NULL && i < json_array_size(list); i++) {
         error = find_chunk_error(json_array_get(list, i));
     }
-    json_decref(root);
     return error;
 }
 
@@ -118,12 +117,11 @@ void stream_answer_add_piece(struct stream_answer *answer, const struct stream_p
     }
     buf_append(&answer->text, piece->text.data, piece->text.size);
     answer->flags |= (unsigned)piece->flags;
-    json_t *root = piece->chunks.size > 0 ? parse_chunks(piece->chunks) : NULL;
+    json_auto_t *root = piece->chunks.size > 0 ? parse_chunks(piece->chunks) : NULL;
     const json_t *list = json_object_get(root, "blocks");
     for (size_t i = 0; i < json_array_size(list); i++) {
         answer->text.failed |= !add_chunk(answer, json_array_get(list, i));
     }
-    json_decref(root);
 }
 
 void stream_answer_add_log(struct stream_answer *answer, struct bytes log)

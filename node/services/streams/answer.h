@@ -19,7 +19,7 @@ struct stream_answer {
 void stream_answer_add_piece(struct stream_answer *answer, const struct stream_piece *piece);
 void stream_answer_add_log(struct stream_answer *answer, struct bytes log);
 /* Returns a new `plan` block; NULL if there is neither a task nor a title. */
-json_t *stream_answer_make_plan(struct stream_answer *answer);
+[[nodiscard]] json_t *stream_answer_make_plan(struct stream_answer *answer);
 void stream_answer_finish(struct stream_answer *answer);
 
 #endif

@@ -15,24 +15,23 @@ static int propose(struct job_step *step, const struct key_parts *at, uint64_t s
                                    .life = at->life,
                                    .sequence = at->sequence,
                                    .size_bytes = size_bytes};
-    struct final_edit edit = {.payload_bytes_max = STREAM_BYTES_MAX};
-    struct stream_answer answer = {0};
+    SCOPED(final_edit) edit = {.payload_bytes_max = STREAM_BYTES_MAX};
+    SCOPED(stream_answer) answer = {};
     SCOPED(buf) memory = {};
     int rc = chat_read_stream_log(step->chat, at->life, at->sequence, 0, size_bytes, &memory);
     if (rc == 0) {
         stream_answer_add_log(&answer, buf_bytes(&memory));
         rc = final_edit_make(&edit, &answer, &change);
     }
-    if (rc == 0) {
-        buf_reset(&memory);
-        stream_change_encode(&change, &memory);
-        command_encode(&(struct command){.kind = COMMAND_STREAM, .value = buf_bytes(&memory)},
-                       step->command);
-        step->command->failed |= buf_failed(&memory);
+    if (rc != 0) {
+        return rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    final_edit_finish(&edit);
-    stream_answer_finish(&answer);
-    return rc == ERR_NOT_FOUND ? 0 : rc;
+    buf_reset(&memory);
+    stream_change_encode(&change, &memory);
+    command_encode(&(struct command){.kind = COMMAND_STREAM, .value = buf_bytes(&memory)},
+                   step->command);
+    step->command->failed |= buf_failed(&memory);
+    return 0;
 }
 
 static int look_at(struct job_step *step, struct bytes key, struct bytes value)

@@ -68,7 +68,7 @@ static int compose(struct final_edit *edit, struct stream_answer *answer, json_t
     json_t *blocks = json_object_get(layout, "blocks");
     json_t *plan = is_plain ? NULL : stream_answer_make_plan(answer);
     const bool is_markdown = (answer->flags & PIECE_IS_MARKDOWN) != 0;
-    struct slack_content content = {.has_layout = true};
+    SCOPED(slack_content) content = {.has_layout = true};
     SCOPED(buf) stored = {};
     int failed = is_markdown ? json_array_insert_new(blocks, 0, make_text_block(answer)) : 0;
     const char *refusal = slack_content_read(&content, layout);
@@ -76,53 +76,52 @@ static int compose(struct final_edit *edit, struct stream_answer *answer, json_t
         failed |= json_array_insert_new(blocks, 0, make_text_block(answer));
     }
     failed |= plan != NULL ? json_array_insert_new(blocks, 0, plan) : 0;
-    int rc = failed != 0 || content.lacks_memory ? ERR_NOMEM : 0;
-    if (rc == 0 && refusal != NULL && strcmp(refusal, "no_text") != 0) {
+    if (failed != 0 || content.lacks_memory) {
+        return ERR_NOMEM;
+    }
+    if (refusal != NULL && strcmp(refusal, "no_text") != 0) {
         edit->error = "layout: a block or a button is not valid";
-        rc = ERR_INVALID;
+        return ERR_INVALID;
     }
-    if (rc == 0 && !is_plain && (layout_is_drawn(layout) || json_object_size(layout) > 1)) {
-        rc = layout_encode(layout, &stored, &edit->error);
+    if (!is_plain && (layout_is_drawn(layout) || json_object_size(layout) > 1)) {
+        const int rc = layout_encode(layout, &stored, &edit->error);
+        if (rc != 0) {
+            return rc == ERR_FULL ? ERR_INVALID : rc;
+        }
     }
-    if (rc == 0) {
-        write_payload(edit, answer, buf_bytes(&content.text));
-        write_mentions(edit, answer, &content.mentioned);
-        write_extras(edit, &content, &stored);
-    }
-    slack_content_finish(&content);
-    return rc == ERR_FULL ? ERR_INVALID : rc;
+    write_payload(edit, answer, buf_bytes(&content.text));
+    write_mentions(edit, answer, &content.mentioned);
+    write_extras(edit, &content, &stored);
+    return 0;
 }
 
 static int compose_rich(struct final_edit *edit, struct stream_answer *answer, const json_t *given)
 {
     json_t *further = json_object_get(given, "blocks");
-    json_t *layout = json_pack("{so,sO*}", "blocks",
-                               answer->blocks != NULL ? json_copy(answer->blocks) : json_array(),
-                               "metadata", json_object_get(given, "metadata"));
-    int rc = layout != NULL ? 0 : ERR_NOMEM;
-    if (rc == 0 && further != NULL &&
-        json_array_extend(json_object_get(layout, "blocks"), further) != 0) {
-        edit->error = "layout: blocks must be a list";
-        rc = ERR_INVALID;
+    json_auto_t *layout = json_pack(
+        "{so,sO*}", "blocks", answer->blocks != NULL ? json_copy(answer->blocks) : json_array(),
+        "metadata", json_object_get(given, "metadata"));
+    if (layout == NULL) {
+        return ERR_NOMEM;
     }
-    rc = rc == 0 ? compose(edit, answer, layout, false) : rc;
-    json_decref(layout);
-    return rc;
+    if (further != NULL && json_array_extend(json_object_get(layout, "blocks"), further) != 0) {
+        edit->error = "layout: blocks must be a list";
+        return ERR_INVALID;
+    }
+    return compose(edit, answer, layout, false);
 }
 
 int final_edit_make(struct final_edit *edit, struct stream_answer *answer,
                     struct stream_change *change)
 {
-    json_t *given = NULL;
+    json_auto_t *given = NULL;
     edit->error = "layout must be a JSON object";
     int rc = blocks_parse(edit->layout, &given);
     rc = rc == 0 ? compose_rich(edit, answer, given) : rc;
     if (rc == ERR_INVALID && given != NULL && json_object_size(given) == 0) {
-        json_t *layout = json_pack("{s[]}", "blocks");
+        json_auto_t *layout = json_pack("{s[]}", "blocks");
         rc = compose(edit, answer, layout, true);
-        json_decref(layout);
     }
-    json_decref(given);
     change->piece.text = buf_bytes(&edit->payload);
     change->mentions = buf_bytes(&edit->mentions);
     change->extras = buf_bytes(&edit->extras);

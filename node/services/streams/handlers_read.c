@@ -11,21 +11,23 @@
 #define CURSORS_MAX 100
 #define READ_BYTES_MAX (256u << 10) /* of logs; the last one may exceed it */
 
-struct update {
-    Raftogram__V1__StreamUpdate row;
-    struct stream_answer added;
-    struct buf plan;
-};
-
 struct reading {
+    Raftogram__V1__ReadStreamsResponse response;
+    struct arena *arena;
     struct chat *chat;
     struct channel_info channel;
     struct buf log;
     size_t read_bytes;
-    size_t count;
-    struct update updates[CURSORS_MAX];
-    Raftogram__V1__StreamUpdate *list[CURSORS_MAX];
+    struct stream_answer added[CURSORS_MAX]; /* an update has a view of its text */
 };
+
+static void reading_finish(struct reading *reading)
+{
+    for (size_t i = 0; i < reading->response.n_updates; i++) {
+        stream_answer_finish(&reading->added[i]);
+    }
+    buf_finish(&reading->log);
+}
 
 /* Errors: ERR_INVALID (no piece begins there), and those of chat_read_stream_log(). */
 static int read_from(struct reading *reading, const Raftogram__V1__StreamUpdate *row,
@@ -43,31 +45,29 @@ static int read_from(struct reading *reading, const Raftogram__V1__StreamUpdate 
     return 0;
 }
 
-static int read_plan(struct reading *reading, struct update *update)
+static int read_plan(struct reading *reading, Raftogram__V1__StreamUpdate *row)
 {
-    struct stream_answer whole = {0};
-    int rc = read_from(reading, &update->row, 0, &whole);
-    json_t *plan = stream_answer_make_plan(&whole);
-    json_append_value(&update->plan, plan);
-    update->row.plan = unconst(buf_text(&update->plan));
-    rc = rc == 0 && (buf_failed(&update->plan) || buf_failed(&whole.text)) ? ERR_NOMEM : rc;
-    json_decref(plan);
-    stream_answer_finish(&whole);
-    return rc;
+    SCOPED(stream_answer) whole = {};
+    SCOPED(buf) text = {};
+    const int rc = read_from(reading, row, 0, &whole);
+    json_auto_t *plan = stream_answer_make_plan(&whole);
+    json_append_value(&text, plan);
+    row->plan = arena_text(reading->arena, bytes_of_text(buf_text(&text)));
+    return rc == 0 && (buf_failed(&text) || buf_failed(&whole.text)) ? ERR_NOMEM : rc;
 }
 
 /* A wrong cursor, such as one from before a restore, gets the whole text. */
-static int fill(struct reading *reading, struct update *update, uint64_t offset)
+static int fill(struct reading *reading, Raftogram__V1__StreamUpdate *row, uint64_t offset)
 {
-    struct stream_answer *added = &update->added;
-    int rc = read_from(reading, &update->row, offset, added);
-    rc = rc == ERR_INVALID ? read_from(reading, &update->row, 0, added) : rc;
+    struct stream_answer *added = &reading->added[reading->response.n_updates - 1];
+    int rc = read_from(reading, row, offset, added);
+    rc = rc == ERR_INVALID ? read_from(reading, row, 0, added) : rc;
     if (rc == 0 && (added->tasks != NULL || added->title != NULL)) {
-        rc = read_plan(reading, update);
+        rc = read_plan(reading, row);
     }
-    update->row.text = unconst(buf_text(&added->text));
-    update->row.replaces_text = (added->flags & PIECE_REPLACES_TEXT) != 0;
-    update->row.is_markdown = (added->flags & PIECE_IS_MARKDOWN) != 0;
+    row->text = unconst(buf_text(&added->text));
+    row->replaces_text = (added->flags & PIECE_REPLACES_TEXT) != 0;
+    row->is_markdown = (added->flags & PIECE_IS_MARKDOWN) != 0;
     return rc == 0 && buf_failed(&added->text) ? ERR_NOMEM : rc;
 }
 
@@ -83,36 +83,32 @@ static int read_cursor(struct reading *reading, const Raftogram__V1__StreamCurso
     if (rc == 0 && stream.size_bytes == cursor->offset) {
         return 0;
     }
-    struct update *update = &reading->updates[reading->count];
-    reading->list[reading->count++] = &update->row;
-    raftogram__v1__stream_update__init(&update->row);
-    update->row.sequence = cursor->sequence;
-    update->row.offset = stream.size_bytes;
-    rc = rc == 0 ? fill(reading, update, cursor->offset) : rc;
-    update->row.has_ended = rc == ERR_NOT_FOUND;
+    Raftogram__V1__StreamUpdate *row = PROTO_ADD(reading->arena, &reading->response, updates);
+    row->sequence = cursor->sequence;
+    row->offset = stream.size_bytes;
+    rc = rc == 0 ? fill(reading, row, cursor->offset) : rc;
+    row->has_ended = rc == ERR_NOT_FOUND;
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
 static void respond(struct work *work, struct reading *reading)
 {
     const Raftogram__V1__ReadStreamsRequest *request = (const void *)work->call->request;
-    Raftogram__V1__ReadStreamsResponse response = RAFTOGRAM__V1__READ_STREAMS_RESPONSE__INIT;
-    response.n_updates = reading->count;
-    response.updates = reading->list;
     /* A piece may have followed the caller's removal from the channel. */
-    const bool is_done = reading->count > 0
+    const bool is_done = reading->response.n_updates > 0
                              ? work_find_channel(work, request->channel_id, &reading->channel)
                              : !work_wait(work, streams_topic(channel_info_life(&reading->channel)),
                                           request->wait_ms);
     if (is_done) {
-        dispatch_finish_work(work, &response.base);
+        dispatch_finish_work(work, &reading->response.base);
     }
 }
 
 static void read_streams(struct work *work)
 {
     const Raftogram__V1__ReadStreamsRequest *request = (const void *)work->call->request;
-    struct reading reading = {.chat = work->dispatch->chat};
+    SCOPED(reading) reading = {.arena = &work->arena, .chat = work->dispatch->chat};
+    raftogram__v1__read_streams_response__init(&reading.response);
     if (!work_find_channel(work, request->channel_id, &reading.channel)) {
         return;
     }
@@ -126,11 +122,6 @@ static void read_streams(struct work *work)
     } else {
         work_finish_with_error(work, rc);
     }
-    for (size_t i = 0; i < reading.count; i++) {
-        stream_answer_finish(&reading.updates[i].added);
-        buf_finish(&reading.updates[i].plan);
-    }
-    buf_finish(&reading.log);
 }
 
 static bool read_prepare(struct work *work)

@@ -90,15 +90,6 @@ static bool append_prepare(struct work *work)
     return prepare_change(work, &change);
 }
 
-static void append_applied(struct work *work)
-{
-    const Raftogram__V1__AppendStreamResponse response =
-        RAFTOGRAM__V1__APPEND_STREAM_RESPONSE__INIT;
-    if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, &response.base);
-    }
-}
-
 /* ---- StopStream ---- */
 
 /* Without a stream of the caller it reads nothing, and apply tells a repeat from an error. */
@@ -138,15 +129,16 @@ static int compose(struct work *work, uint64_t life, struct final_edit *edit,
     const Raftogram__V1__StopStreamRequest *request = (const void *)work->call->request;
     const struct stream_piece last = {0, bytes_of_text(request->text),
                                       bytes_of_text(request->chunks)};
-    struct stream_answer answer = {0};
+    SCOPED(stream_answer) answer = {};
     int rc = read_own(work->dispatch->chat, life, change, &answer);
-    if (rc == 0) {
-        stream_answer_add_piece(&answer, &last);
-        rc = last.text.size > 0 && answer.text.size > text_bytes_max(work)
-                 ? ERR_FULL
-                 : final_edit_make(edit, &answer, change);
+    if (rc != 0) {
+        return rc;
     }
-    stream_answer_finish(&answer);
+    stream_answer_add_piece(&answer, &last);
+    if (last.text.size > 0 && answer.text.size > text_bytes_max(work)) {
+        return ERR_FULL;
+    }
+    rc = final_edit_make(edit, &answer, change);
     return rc == 0 && request->mentioned != NULL
                ? take_given_mentions(work, request->mentioned, edit, change)
                : rc;
@@ -177,9 +169,9 @@ static void stop_on_reader(struct reader_job *job, struct reader *reader)
                                    .sequence = request->sequence,
                                    .client_id = make_edit_id(request, id),
                                    .bot_id = bytes_of_text(work->call->caller.principal->subject)};
-    struct final_edit edit = {.layout = bytes_of_text(request->layout),
-                              .payload_bytes_max = work->dispatch->options.max_payload_bytes,
-                              .may_mention_everyone = true};
+    SCOPED(final_edit) edit = {.may_mention_everyone = true};
+    edit.layout = bytes_of_text(request->layout);
+    edit.payload_bytes_max = work->dispatch->options.max_payload_bytes;
     const int rc = compose(work, channel_info_life(&channel), &edit, &change);
     if (rc == ERR_INVALID) {
         (void)work_refuse_field(work, "INVALID_FIELD", edit.error);
@@ -190,7 +182,6 @@ static void stop_on_reader(struct reader_job *job, struct reader *reader)
     } else if (prepare_change(work, &change)) {
         work_submit(work);
     }
-    final_edit_finish(&edit);
 }
 
 static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status *status)
@@ -236,8 +227,8 @@ static void stop_applied(struct work *work)
 }
 
 const struct method_row stream_write_methods[] = {
-    METHOD(APPEND_STREAM, "AppendStream", AUTH_SEND, METHOD_WRITES, append_prepare, append_applied,
-           .action = CHANNEL_WRITE),
+    METHOD(APPEND_STREAM, "AppendStream", AUTH_SEND, METHOD_WRITES, append_prepare,
+           work_respond_empty, .action = CHANNEL_WRITE),
     METHOD(STOP_STREAM, "StopStream", AUTH_SEND, METHOD_WRITES, stop_prepare, stop_applied,
            .action = CHANNEL_WRITE, .request_size = DISPATCH_REQUEST_LARGE),
     {0},
