@@ -186,10 +186,8 @@ static void continue_preview(struct reader_job *job, struct reader *reader)
     }
     if (rc == 0) {
         work_post(work, continue_preview);
-    } else if (rc == ERR_NOT_FOUND) {
-        dispatch_finish_work(work, &preview->response.base);
     } else {
-        work_finish_with_error(work, rc);
+        work_respond(work, rc == ERR_NOT_FOUND ? 0 : rc, &preview->response.base);
     }
 }
 

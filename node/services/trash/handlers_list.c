@@ -4,7 +4,6 @@
 #include "auth/ranges.h"
 #include "base/array.h"
 #include "base/errors.h"
-#include "base/memory.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
 #include "chat/trash/trash.h"
@@ -20,6 +19,8 @@ enum source { OWN_PUBLIC, OWN_PRIVATE, ALL_PUBLIC, ALL_PRIVATE, SOURCE_COUNT };
 
 /* work->kept */
 struct listing {
+    Raftogram__V1__ListTrashResponse response;
+    struct arena *arena;
     struct chat *chat;
     struct access_view view;
     bool is_limited;
@@ -38,24 +39,17 @@ struct item {
     Raftogram__V1__TrashedChannel message;
     struct channel_info info;
     struct channel_row row;
-    char trashed_by[ACCOUNT_SUBJECT_BYTES_MAX + 1];
 };
-
-static void drop_ids(struct listing *list)
-{
-    for (; list->count > 0; list->count--) {
-        free(list->ids[list->count - 1]);
-    }
-}
 
 static void destroy(void *kept)
 {
     struct listing *list = kept;
-    drop_ids(list);
+    for (size_t i = 0; i < list->response.n_channels; i++) {
+        channel_row_finish(&CONTAINER_OF(list->response.channels[i], struct item, message)->row);
+    }
     free((void *)list->ids);
     access_close_view(&list->view);
     buf_finish(&list->value);
-    free(list);
 }
 
 /* ---- sources ---- */
@@ -126,12 +120,10 @@ static bool have_same_start(const struct record_key *a, const struct record_key 
 
 static int add_id(struct listing *list, struct bytes id)
 {
-    char *copy = strndup(id.data, id.size);
-    if (copy == NULL || ARRAY_RESERVE(&list->ids, list->count, &list->capacity) != 0) {
-        free(copy);
+    if (ARRAY_RESERVE(&list->ids, list->count, &list->capacity) != 0) {
         return ERR_NOMEM;
     }
-    list->ids[list->count++] = copy;
+    list->ids[list->count++] = arena_text(list->arena, id);
     list->source_count++;
     return 0;
 }
@@ -183,13 +175,9 @@ static int load_item(struct listing *list, struct bytes id, const struct node_st
     if (rc != 0) {
         return rc;
     }
-    if (trashed.trashed_by.size > 0) {
-        memcpy(item->trashed_by, trashed.trashed_by.data, trashed.trashed_by.size);
-    }
-    item->trashed_by[trashed.trashed_by.size] = '\0';
     raftogram__v1__trashed_channel__init(&item->message);
     item->message.channel = &item->row.channel;
-    item->message.trashed_by = item->trashed_by;
+    item->message.trashed_by = arena_text(list->arena, trashed.trashed_by);
     trash_restart_time(&trashed, cluster_id_restored_ms(node->cluster_id));
     item->message.delete_unix_ms = trash_delete_ms(&trashed, node->trash_ms);
     return 0;
@@ -201,41 +189,30 @@ static int compare_ids(const void *a, const void *b)
                          conversation_plain_id(bytes_of_text(*(const char *const *)b)));
 }
 
-/* Ends the call, unless it returns an error. ERR_BUSY: the whole page has left the trash. */
-static int respond(struct work *work, struct listing *list)
+/* Errors: also ERR_BUSY (the whole page has left the trash). */
+static int fill_response(struct work *work, struct listing *list)
 {
-    Raftogram__V1__ListTrashResponse response = RAFTOGRAM__V1__LIST_TRASH_RESPONSE__INIT;
-    Raftogram__V1__TrashedChannel *messages[PAGE_LIMIT_MAX];
+    Raftogram__V1__ListTrashResponse *response = &list->response;
     const size_t count = list->count < list->limit ? list->count : list->limit;
-    struct item *items = malloc((count + 1) * sizeof(*items));
     struct node_status node;
     size_t done = 0;
-    int rc = items == NULL ? ERR_NOMEM : 0;
     node_get_status(work->dispatch->node, &node);
     if (count > 0) {
         qsort((void *)list->ids, list->count, sizeof(*list->ids), compare_ids);
     }
-    for (size_t bytes = 0; rc == 0 && done < count && bytes < PAGE_BYTES_MAX; done++) {
-        struct item *item = &items[response.n_channels];
-        rc = load_item(list, bytes_of_text(list->ids[done]), &node, item);
+    for (size_t bytes = 0; done < count && bytes < PAGE_BYTES_MAX; done++) {
+        struct item *item = ARENA_NEW(list->arena, struct item);
+        const int rc = load_item(list, bytes_of_text(list->ids[done]), &node, item);
         if (rc == 0) {
-            bytes += item->row.bytes + strlen(item->trashed_by);
-            messages[response.n_channels++] = &item->message;
+            bytes += item->row.bytes + strlen(item->message.trashed_by);
+            PROTO_ADD_VALUE(list->arena, response, channels, &item->message);
             work->is_privileged |= channel_is_private(&item->info) && !item->info.is_member;
+        } else if (rc != ERR_NOT_FOUND) {
+            return rc;
         }
-        rc = rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    response.channels = messages;
-    response.has_more = done < list->count;
-    rc = rc == 0 && response.has_more && response.n_channels == 0 ? ERR_BUSY : rc;
-    if (rc == 0) {
-        dispatch_finish_work(work, &response.base);
-    }
-    for (size_t i = 0; i < response.n_channels; i++) {
-        channel_row_finish(&items[i].row);
-    }
-    free(items);
-    return rc;
+    response->has_more = done < list->count;
+    return response->has_more && response->n_channels == 0 ? ERR_BUSY : 0;
 }
 
 /* ---- the call ---- */
@@ -246,7 +223,7 @@ static void begin_after(struct listing *list, struct bytes id)
     memcpy(list->after + 1, id.data, id.size);
     list->after[1 + id.size] = '\0';
     list->source = OWN_PUBLIC;
-    drop_ids(list);
+    list->count = 0;
 }
 
 static void run_slice(struct reader_job *job, struct reader *reader)
@@ -264,14 +241,13 @@ static void run_slice(struct reader_job *job, struct reader *reader)
         }
     }
     if (rc == 0 && list->source == SOURCE_COUNT) {
-        rc = respond(work, list);
-        if (rc == 0) {
+        rc = fill_response(work, list);
+        if (rc != ERR_BUSY) {
+            work_respond(work, rc, &list->response.base);
             return;
         }
-        if (rc == ERR_BUSY) {
-            begin_after(list, conversation_plain_id(bytes_of_text(list->ids[list->limit - 1])));
-            rc = 0;
-        }
+        begin_after(list, conversation_plain_id(bytes_of_text(list->ids[list->limit - 1])));
+        rc = 0;
     }
     if (rc == 0) {
         work_post(work, run_slice);
@@ -283,7 +259,9 @@ static void run_slice(struct reader_job *job, struct reader *reader)
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListTrashRequest *request = (const void *)work->call->request;
-    struct listing *list = NEW(struct listing);
+    struct listing *list = ARENA_NEW(&work->arena, struct listing);
+    raftogram__v1__list_trash_response__init(&list->response);
+    list->arena = &work->arena;
     work_keep(work, list, destroy);
     list->chat = work->dispatch->chat;
     list->limit = work_clamp_limit(request->limit);

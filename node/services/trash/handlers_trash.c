@@ -29,14 +29,6 @@ static bool trash_prepare(struct work *work)
     return prepare(work, TRASH_PUT, request->channel_id);
 }
 
-static void trash_applied(struct work *work)
-{
-    if (!work_refuse_result(work)) {
-        Raftogram__V1__TrashChannelResponse response = RAFTOGRAM__V1__TRASH_CHANNEL_RESPONSE__INIT;
-        dispatch_finish_work(work, &response.base);
-    }
-}
-
 static bool restore_prepare(struct work *work)
 {
     const Raftogram__V1__RestoreChannelRequest *request = (const void *)work->call->request;
@@ -63,7 +55,7 @@ static bool restore_event(const struct command *command, struct admin_event *out
 
 const struct method_row trash_methods[] = {
     METHOD(TRASH_CHANNEL, "TrashChannel", AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, trash_prepare, trash_applied,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, trash_prepare, work_respond_empty,
            .event = trash_event,
            .forbidden = "only the owner, or a holder of conversations: [manage], may trash a "
                         "private channel; a public one needs manage, but its creator may unless it "
