@@ -195,13 +195,12 @@ static void take_member_changes(struct relay *relay)
 void arrivals_take(struct relay *relay)
 {
     take_member_changes(relay);
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     bool is_whole = chat_take_activity(relay->dispatch->chat, &list);
     struct channel_news_item item;
     for (struct bytes rest = buf_bytes(&list); is_whole && channel_news_next(&rest, &item);) {
         is_whole = take_item(relay, &item) == 0;
     }
-    buf_finish(&list);
     if (!is_whole) {
         RELAY_EACH_BOT (relay, bot) {
             bot->survey.is_needed = bot->has_lease;

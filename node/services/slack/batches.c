@@ -1,5 +1,6 @@
 /* Decides which entries of a channel are events for a bot, and collects what describes them. */
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/unconst.h"
 #include "chat/app_features/features.h"
 #include "chat/apps/extras.h"
@@ -71,9 +72,7 @@ void slack_batch_destroy(struct slack_batch *batch)
             channel_row_finish(&places[i]->row);
         }
     }
-    if (draft->rows != NULL) {
-        stored_messages_destroy(draft->rows);
-    }
+    stored_messages_destroy(draft->rows);
     page_unref(draft->page);
     free(draft);
 }
@@ -116,11 +115,10 @@ static int find_interaction(const struct reading *reading, struct candidate *can
 
 static int find_is_pair(const struct reading *reading, bool *out)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct conversation conversation = {0};
     int rc = chat_find_conversation(bot_chat(reading->bot), &reading->channel, &memory);
     rc = rc == 0 ? RECORD_DECODE(conversation_record, buf_bytes(&memory), &conversation) : rc;
-    buf_finish(&memory);
     *out = conversation.member_count <= 2;
     return rc;
 }
@@ -142,7 +140,7 @@ static int find_mention(const struct reading *reading, struct candidate *candida
         !account_list_has(message_mentions(entry).user_ids, bytes_of_text(bot->id))) {
         return ERR_NOT_FOUND;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct recipients recipients;
     const bool is_stream_end = entry->kind == MESSAGE_EDIT;
     const uint64_t sequence = is_stream_end ? entry->target_sequence : entry->sequence;
@@ -151,7 +149,6 @@ static int find_mention(const struct reading *reading, struct candidate *candida
     if (rc == 0 && (recipient_causes(&recipients, &bot->key) & RECIPIENT_MENTIONED) == 0) {
         rc = ERR_NOT_FOUND;
     }
-    buf_finish(&memory);
     if (rc == 0 && is_stream_end) {
         rc = read_entry(bot_chat(bot), &reading->channel, sequence, &candidate->target);
     }
@@ -384,13 +381,11 @@ static size_t keep(struct draft *draft, struct message *message)
 
 static int begin_draft(struct reading *reading)
 {
-    struct draft *draft = calloc(1, sizeof(*draft));
     struct message_page *page = page_create((size_t)SLACK_BATCH_EVENTS_MAX * MESSAGES_OF_EVENT);
-    if (draft == NULL || page == NULL) {
-        free(draft);
-        page_unref(page);
+    if (page == NULL) {
         return ERR_NOMEM;
     }
+    struct draft *draft = NEW(struct draft);
     draft->page = page;
     draft->batch.bytes = sizeof(*draft);
     reading->draft = draft;

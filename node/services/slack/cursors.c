@@ -2,6 +2,7 @@
  * is read again for each attempt, as the bot may see it then. */
 #include "base/array.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "chat/make_private/move_queries.h"
 #include "chat/messages/history.h"
 #include "chat/messages/records.h"
@@ -88,11 +89,8 @@ static int create(struct bot *bot, const struct channel_info *channel, enum slac
         return ERR_FULL;
     }
     const size_t count = slack_list_count(position->unacknowledged);
-    struct cursor *cursor = malloc(sizeof(*cursor));
     struct pending *pending = count > 0 ? calloc(count, sizeof(*pending)) : NULL;
-    if (cursor == NULL || (count > 0 && pending == NULL)) {
-        free(cursor);
-        free(pending);
+    if (count > 0 && pending == NULL) {
         return ERR_NOMEM;
     }
     struct bytes list = position->unacknowledged;
@@ -100,6 +98,7 @@ static int create(struct bot *bot, const struct channel_info *channel, enum slac
     for (size_t i = 0; i < count && slack_list_next(&list, &sequence); i++) {
         pending[i] = (struct pending){.sequence = sequence, .attempts = 1};
     }
+    struct cursor *cursor = NEW(struct cursor);
     *cursor = (struct cursor){.node.key = {cursor->key, sizeof(cursor->key)},
                               .bot = bot,
                               .life = channel_info_life(channel),

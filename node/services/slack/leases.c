@@ -65,7 +65,7 @@ static int read_lease(struct bot *bot)
 {
     struct relay *relay = bot->relay;
     const uint64_t index = chat_applied(bot_chat(bot));
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct slack_lease lease;
     const int rc = CHAT_READ(bot_chat(bot), &memory, &lease, slack_lease_record, &bot->key);
     if (rc == 0) {
@@ -81,7 +81,6 @@ static int read_lease(struct bot *bot)
     } else {
         relay_note_error(relay, rc);
     }
-    buf_finish(&memory);
     if (rc == 0 && bot->has_lease != (bot->seen_holder == bot->holder)) {
         bot->patient_until_ns = bot->has_lease ? relay->now_ns + PATIENCE_NS : 0;
         set_held(bot, !bot->has_lease);

@@ -141,7 +141,7 @@ static int consider(struct reading *reading, struct slack_member_change change, 
     }
     reading->member_batch = create_batch(&change, number, attempt, name);
     *out = VERDICT_ADDED;
-    return reading->member_batch != NULL ? 0 : ERR_NOMEM;
+    return 0;
 }
 
 int reading_consider_member(struct reading *reading, uint64_t number, uint32_t attempt,

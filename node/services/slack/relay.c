@@ -90,12 +90,6 @@ static void attach(struct slack_stream *stream)
 {
     struct relay *relay = stream->relay;
     stream->bot = find_or_add_bot(relay, stream->caller.caller.principal->subject);
-    if (stream->bot == NULL) {
-        struct dispatch_status status = {0};
-        dispatch_status_of_error(ERR_NOMEM, &status);
-        stream_end(stream, &status);
-        return;
-    }
     stream->opened_ns = relay->now_ns;
     list_push_front(&stream->bot->streams, &stream->link);
     stream->bot->stream_count++;
@@ -124,7 +118,7 @@ static bool take_change(struct relay *relay)
         return false;
     }
     struct slack_stream *stream = LIST_ENTRY(link, struct slack_stream, changed_link);
-    struct buf acks = stream->acks;
+    SCOPED(buf) acks = stream->acks;
     const bool is_asked = stream->is_asked;
     const bool is_closed = stream->is_closed;
     const struct slack_event_key returned = stream->returned;
@@ -140,7 +134,6 @@ static bool take_change(struct relay *relay)
     for (size_t i = 0; stream->bot != NULL && i < acks.size / sizeof(*keys); i++) {
         cursors_acknowledge(stream, &keys[i]);
     }
-    buf_finish(&acks);
     if (stream->bot != NULL && returned.sequence != 0) {
         cursors_return(stream, &returned);
     }
@@ -323,13 +316,12 @@ int slack_stream_open(struct dispatch *dispatch, const struct dispatch_caller *c
     if (atomic_load(&dispatch->is_ending) || isolation_is_on()) {
         return ERR_CLOSED;
     }
-    struct slack_stream *stream = malloc(sizeof(*stream));
     pthread_mutex_lock(&relay->lock);
-    if (stream == NULL || !start_thread(relay)) {
+    if (!start_thread(relay)) {
         pthread_mutex_unlock(&relay->lock);
-        free(stream);
         return ERR_NOMEM;
     }
+    struct slack_stream *stream = NEW(struct slack_stream);
     *stream = (struct slack_stream){.relay = relay, .wake = wake, .context = context};
     list_init(&stream->hungry_link);
     access_keep_caller(&stream->caller, caller);

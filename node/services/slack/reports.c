@@ -88,7 +88,7 @@ static void add_claim(struct bot *bot, struct buf *items)
 
 static void add_position(struct cursor *cursor, struct buf *items)
 {
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     for (size_t i = 0; i < cursor->pending_count; i++) {
         slack_list_add(&list, i > 0 ? cursor->pending[i - 1].sequence : 0,
                        cursor->pending[i].sequence);
@@ -102,7 +102,6 @@ static void add_position(struct cursor *cursor, struct buf *items)
                                                 .sequence = cursor->after,
                                                 .unacknowledged = buf_bytes(&list)});
     items->failed |= buf_failed(&list);
-    buf_finish(&list);
     cursor->report = cursor->bot->relay->reports.number;
 }
 

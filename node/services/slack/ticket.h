@@ -58,10 +58,10 @@ void ticket_append(const struct ticket_signer *signer, const struct ticket *tick
                    struct buf *out);
 
 /* Reads a ticket, without checking it. False: `text` is none. */
-bool ticket_parse(struct bytes text, struct ticket *ticket,
-                  uint8_t token_id[TICKET_TOKEN_ID_BYTES]);
+[[nodiscard]] bool ticket_parse(struct bytes text, struct ticket *ticket,
+                                uint8_t token_id[TICKET_TOKEN_ID_BYTES]);
 /* True if this signer has made `text`, which ticket_parse() accepts. */
-bool ticket_is_signed(const struct ticket_signer *signer, struct bytes text);
+[[nodiscard]] bool ticket_is_signed(const struct ticket_signer *signer, struct bytes text);
 /* Checks the seal of such a text. Errors: those of keyring_check(). */
 [[nodiscard]] int ticket_check_seal(const struct keyring *ring, struct bytes text);
 

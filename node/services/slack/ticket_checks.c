@@ -2,6 +2,7 @@
 #include "auth/hmac.h"
 #include "base/cluster_time.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/random.h"
 #include "chat/records/record_queries.h"
 #include "chat/slack/ticket.h"
@@ -30,16 +31,10 @@ struct steps {
     struct bytes text;
 };
 
-/* NULL: the check has ended. */
 static struct steps *begin(struct dispatch *dispatch, struct ticket_check *check)
 {
-    struct steps *steps = calloc(1, sizeof(*steps));
+    struct steps *steps = NEW(struct steps);
     *check = (struct ticket_check){.done = check->done};
-    if (steps == NULL) {
-        dispatch_status_of_error(ERR_NOMEM, &check->status);
-        check->done(check);
-        return NULL;
-    }
     steps->dispatch = dispatch;
     steps->check = check;
     return steps;
@@ -165,9 +160,6 @@ void ticket_find_signer(struct dispatch *dispatch, const struct dispatch_caller 
                         struct ticket_check *check)
 {
     struct steps *steps = begin(dispatch, check);
-    if (steps == NULL) {
-        return;
-    }
     if (caller->principal == NULL || caller->principal->standing.token_kind != ACCOUNT_API) {
         dispatch_status_set(&check->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
                             "this needs the API token of an account");
@@ -240,14 +232,13 @@ static enum auth_result verify(struct steps *steps)
     if (timely != AUTH_OK) {
         return timely;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account_token token;
     int rc = chat_find_token(steps->dispatch->chat, steps->digest, &memory, &token);
     if (rc == 0) {
         memcpy(steps->digest, token.hash.data, sizeof(steps->digest));
         rc = derive_signer(steps, &check->signer);
     }
-    buf_finish(&memory);
     if (rc == 0) {
         rc = check_origin(steps);
     }
@@ -277,9 +268,6 @@ void ticket_redeem(struct dispatch *dispatch, const char *address, enum ticket_p
                    struct bytes text, struct ticket_check *check)
 {
     struct steps *steps = begin(dispatch, check);
-    if (steps == NULL) {
-        return;
-    }
     steps->address = address;
     steps->text = text;
     steps->catch_up.done = redeem;
@@ -299,10 +287,7 @@ void ticket_count_use(struct dispatch *dispatch, const struct dispatch_caller *c
                       const struct ticket_response *response, struct ticket_check *check)
 {
     struct steps *steps = begin(dispatch, check);
-    if (steps != NULL) {
-        steps->owner = dispatch_owner_of(caller);
-        propose(steps,
-                &(struct ticket_change){.channel_id = bytes_of_text(response->direct_channel_id),
-                                        .sequence = response->direct_sequence});
-    }
+    steps->owner = dispatch_owner_of(caller);
+    propose(steps, &(struct ticket_change){.channel_id = bytes_of_text(response->direct_channel_id),
+                                           .sequence = response->direct_sequence});
 }
