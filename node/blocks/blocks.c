@@ -217,29 +217,21 @@ static int name_block(void *context, json_t *block, size_t attachment_id)
     return generate_id(block, "block_id", normalizer->block_hash, normalizer->block_ids);
 }
 
-static int normalize(struct normalizer *normalizer, json_t *root)
+int blocks_normalize(json_t *root, struct blocks_error *error)
 {
+    json_auto_t *block_ids = json_object();
+    json_auto_t *action_ids = json_object();
+    json_auto_t *pairs = json_object();
+    struct normalizer normalizer = {
+        .block_ids = block_ids, .action_ids = action_ids, .pairs = pairs, .error = error};
     if (!is_optional_list(json_object_get(root, "blocks")) ||
         !is_optional_list(json_object_get(root, "attachments"))) {
-        return refuse(normalizer, "blocks and attachments must be lists of objects", NULL);
+        return refuse(&normalizer, "blocks and attachments must be lists of objects", NULL);
     }
-    int rc = blocks_walk_blocks(root, check_block, normalizer);
+    int rc = blocks_walk_blocks(root, check_block, &normalizer);
     if (rc != 0) {
         return rc;
     }
-    rc = blocks_walk_blocks(root, name_block, normalizer);
-    return rc != 0 ? rc : blocks_walk(root, check_pair, normalizer);
-}
-
-int blocks_normalize(json_t *root, struct blocks_error *error)
-{
-    struct normalizer normalizer = {.block_ids = json_object(),
-                                    .action_ids = json_object(),
-                                    .pairs = json_object(),
-                                    .error = error};
-    const int rc = normalize(&normalizer, root);
-    json_decref(normalizer.block_ids);
-    json_decref(normalizer.action_ids);
-    json_decref(normalizer.pairs);
-    return rc;
+    rc = blocks_walk_blocks(root, name_block, &normalizer);
+    return rc != 0 ? rc : blocks_walk(root, check_pair, &normalizer);
 }

@@ -52,8 +52,8 @@ struct blocks_element {
 [[nodiscard]] int blocks_walk(const json_t *root,
                               int (*each)(void *context, const struct blocks_element *element),
                               void *context);
-bool blocks_find(const json_t *root, const char *block_id, const char *action_id,
-                 struct blocks_element *out);
+[[nodiscard]] bool blocks_find(const json_t *root, const char *block_id, const char *action_id,
+                               struct blocks_element *out);
 /* False for that of an input block without `dispatch_action`: its use is not sent to the app. */
 bool blocks_is_dispatched(const struct blocks_element *element);
 /* Returns a view of the element's VALUE; NULL if it has none. */
@@ -96,11 +96,12 @@ blocks_walk_choices(const json_t *root, const json_t *values,
 /* ---- state.c: Slack's JSON of checked values. The caller owns it; NULL without memory ---- */
 
 /* Returns `state`: {"values": ...}. It has only the elements that are in `values`. */
-json_t *blocks_state_json(const json_t *root, const json_t *values);
+[[nodiscard]] json_t *blocks_state_json(const json_t *root, const json_t *values);
 /* Returns an item of block_actions' `actions`, without `action_ts`. */
-json_t *blocks_action_json(const struct blocks_element *element, const json_t *values);
+[[nodiscard]] json_t *blocks_action_json(const struct blocks_element *element,
+                                         const json_t *values);
 /* Returns a copy of a text object with the `emoji` or `verbatim` that Slack adds, and that some
  * apps require. Anything else gives null. */
-json_t *blocks_text_json(json_t *text);
+[[nodiscard]] json_t *blocks_text_json(json_t *text);
 
 #endif

@@ -59,15 +59,15 @@ static inline bool element_has_ids(const struct element_type *type)
 
 /* Returns what the app offers, as a new object by VALUE: options, feedback buttons, or preselected
  * ids as it wrote them. NULL without memory. */
-json_t *element_list_offers(const struct blocks_element *element);
+[[nodiscard]] json_t *element_list_offers(const struct blocks_element *element);
 /* Returns our id for one that the app wrote in either form. It is `given` or `memory`. */
 const char *element_read_id(const struct blocks_element *element, const char *given,
                             char memory[SLACK_OWN_ID_BYTES_MAX + 1]);
 /* rich_input.c. Returns a new string: the text that is shown for a rich_text_input's value. */
-json_t *rich_input_text(const json_t *rich_text);
+[[nodiscard]] json_t *rich_input_text(const json_t *rich_text);
 /* Returns the rich_text block for what was entered. It is `initial` if that has this text.
  * Otherwise the mentions, links and emoji of `initial` that are still in the text are kept. */
-json_t *rich_input_json(json_t *initial, const char *text);
+[[nodiscard]] json_t *rich_input_json(json_t *initial, const char *text);
 /* formats.c. Returns NULL, or why a text that is not empty does not fit the input or picker. */
 const char *element_find_format_error(const struct blocks_element *element, const char *text);
 

@@ -107,10 +107,9 @@ static bool append_value(struct slack_content *content, struct source *source, b
     const char *lost_id = is_renamed ? buf_text(&source->action_id) : "";
     const bool is_packed = packs_ids(content) && needs_packing(block_id, lost_id, value);
     if (is_packed) {
-        json_t *packed = json_pack("[sss]", block_id, lost_id, value);
+        json_auto_t *packed = json_pack("[sss]", block_id, lost_id, value);
         buf_append_text(out, PACKED_PREFIX);
         json_append_value(out, packed);
-        json_decref(packed);
         if (utf8_count(bytes_of_text(buf_text(out))) <= VALUE_CHARACTERS_MAX) {
             return true;
         }
@@ -139,14 +138,12 @@ static void make_up_id(const struct slack_content *content, struct source *sourc
 
 static void add_button(struct slack_content *content, struct source *source, const json_t *style)
 {
-    struct buf action_id = {0};
-    struct buf value = {0};
+    SCOPED(buf) action_id = {}, value = {};
     const bool is_renamed =
         source->confirm != NULL || !is_free(content, buf_text(&source->action_id));
     const bool has_ids =
         append_value(content, source, is_renamed && source->action_id.size > 0, &value);
     if (!has_ids && source->confirm != NULL) {
-        buf_finish(&value);
         return;
     }
     if (is_renamed) {
@@ -302,16 +299,14 @@ static void append_first_line(const json_t *text, struct buf *out)
     const struct markup_dialect dialect = {.is_from_app = true, .append_reference = append_person};
     const struct plain_options options = {.size_max = PLAIN_SOURCE_BYTES_MAX,
                                           .append_mention = skip_mention};
-    SCOPED(buf) marked = {};
-    SCOPED(buf) plain = {};
+    SCOPED(buf) marked = {}, plain = {};
     mrkdwn_append(json_object_get(text, "text"), markup_is(json_object_get(text, "type"), "mrkdwn"),
                   &dialect, &marked);
     plain_append(bytes_of_text(buf_text(&marked)), &options, &plain);
     (void)plain_shorten(&plain, SIZE_MAX, PLAIN_STRUCK_MARK);
     const char *lines = buf_text(&plain);
-    json_t *line = json_stringn(lines, strcspn(lines, "\n"));
+    json_auto_t *line = json_stringn(lines, strcspn(lines, "\n"));
     append_label(line, out);
-    json_decref(line);
     out->failed |= buf_failed(&marked) || buf_failed(&plain);
 }
 
@@ -364,7 +359,7 @@ static json_t *element_json(const char *action_id, const char *value,
                             const Raftogram__V1__Button *button)
 {
     const char *parts[] = {"", "", value};
-    json_t *packed = NULL;
+    json_auto_t *packed = NULL;
     if (has_prefix(value, PACKED_PREFIX "[") &&
         json_parse(bytes_of_text(value + strlen(PACKED_PREFIX)), &packed, NULL) == 0 &&
         (json_unpack(packed, "[sss!]", &parts[0], &parts[1], &parts[2]) != 0 ||
@@ -375,15 +370,12 @@ static json_t *element_json(const char *action_id, const char *value,
     }
     const bool has_style =
         button != NULL && (size_t)button->style < sizeof(styles) / sizeof(styles[0]);
-    json_t *element =
-        json_pack("{ss,ss,ss,s{ss,ss,sb},ss*,ss*,so*}", "type", "button", "block_id",
-                  parts[0][0] != '\0' ? parts[0] : DEFAULT_BLOCK_ID, "action_id",
-                  parts[1][0] != '\0' ? parts[1] : action_id, "text", "type", "plain_text", "text",
-                  button != NULL ? button->label : action_id, "emoji", true, "value",
-                  parts[2][0] != '\0' ? parts[2] : NULL, "style",
-                  has_style ? styles[button->style] : NULL, "confirm", confirm_json(action_id));
-    json_decref(packed);
-    return element;
+    return json_pack("{ss,ss,ss,s{ss,ss,sb},ss*,ss*,so*}", "type", "button", "block_id",
+                     parts[0][0] != '\0' ? parts[0] : DEFAULT_BLOCK_ID, "action_id",
+                     parts[1][0] != '\0' ? parts[1] : action_id, "text", "type", "plain_text",
+                     "text", button != NULL ? button->label : action_id, "emoji", true, "value",
+                     parts[2][0] != '\0' ? parts[2] : NULL, "style",
+                     has_style ? styles[button->style] : NULL, "confirm", confirm_json(action_id));
 }
 
 json_t *slack_action_json(const Raftogram__V1__Interaction *press,

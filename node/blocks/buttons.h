@@ -6,7 +6,7 @@
 
 /* Adds the buttons in a list of blocks or attachments, and a warning for each other control.
  * False: Slack would refuse one of the buttons too. */
-bool slack_take_buttons(struct slack_content *content, json_t *list);
+[[nodiscard]] bool slack_take_buttons(struct slack_content *content, json_t *list);
 /* After the last list. With a layout, buttons that share a label get their section's text too. */
 void slack_label_rows(struct slack_content *content);
 

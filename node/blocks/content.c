@@ -110,7 +110,7 @@ bool slack_is_flag(const json_t *value, bool wanted)
 /* Returns a new list, which is empty if the argument is absent. NULL: it is no list of objects. */
 static json_t *read_list(json_t *value)
 {
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     if (json_string_length(value) == 0) {
         list = json_is_string(value) || value == NULL ? json_null() : json_incref(value);
     } else if (json_parse_repaired(
@@ -125,10 +125,7 @@ static json_t *read_list(json_t *value)
     for (size_t i = 0; i < json_array_size(list); i++) {
         is_valid &= json_is_object(json_array_get(list, i));
     }
-    if (!is_valid) {
-        json_decref(list);
-    }
-    return is_valid ? list : NULL;
+    return is_valid ? json_incref(list) : NULL;
 }
 
 static bool have_types(const json_t *blocks)
@@ -154,12 +151,13 @@ static void write_text(struct slack_content *content, const json_t *arguments, j
                                            .append_quoted_reference = append_quoted_reference,
                                            .context = content};
     json_t *markdown = json_object_get(arguments, "markdown_text");
-    json_t *root = json_pack("{sO*,so,sO,sb}", "text", json_object_get(arguments, "text"), "blocks",
-                             json_array_size(blocks) == 0 && json_string_length(markdown) > 0
-                                 ? json_pack("[{ss,sO}]", "type", "markdown", "text", markdown)
-                                 : json_incref(blocks),
-                             "attachments", attachments, "mrkdwn",
-                             !slack_is_flag(json_object_get(arguments, "mrkdwn"), false));
+    json_auto_t *root =
+        json_pack("{sO*,so,sO,sb}", "text", json_object_get(arguments, "text"), "blocks",
+                  json_array_size(blocks) == 0 && json_string_length(markdown) > 0
+                      ? json_pack("[{ss,sO}]", "type", "markdown", "text", markdown)
+                      : json_incref(blocks),
+                  "attachments", attachments, "mrkdwn",
+                  !slack_is_flag(json_object_get(arguments, "mrkdwn"), false));
     struct buf *text = &content->text;
     slack_append_message(root, &dialect, text);
     while (text->size > 0 && text->data[text->size - 1] == '\n') {
@@ -171,7 +169,6 @@ static void write_text(struct slack_content *content, const json_t *arguments, j
     content->mentioned.is_everyone = has_broadcast;
     content->mentioned.is_here = has_broadcast && !is_loud;
     content->lacks_memory |= root == NULL || buf_failed(text);
-    json_decref(root);
 }
 
 static int stop(void *context, json_t *block, size_t attachment_id)
@@ -187,8 +184,8 @@ const char *slack_content_read(struct slack_content *content, const json_t *argu
     raftogram__v1__mentioned__init(&content->mentioned);
     content->mentioned.user_ids = content->mentioned_ids;
     content->strings = json_array();
-    json_t *blocks = read_list(json_object_get(arguments, "blocks"));
-    json_t *attachments = read_list(json_object_get(arguments, "attachments"));
+    json_auto_t *blocks = read_list(json_object_get(arguments, "blocks"));
+    json_auto_t *attachments = read_list(json_object_get(arguments, "attachments"));
     const char *error = NULL;
     if (blocks == NULL) {
         error = "invalid_blocks_format";
@@ -204,8 +201,6 @@ const char *slack_content_read(struct slack_content *content, const json_t *argu
         error =
             content->text.size == 0 && content->button_count == 0 && !has_blocks ? "no_text" : NULL;
     }
-    json_decref(blocks);
-    json_decref(attachments);
     return content->lacks_memory ? "internal_error" : error;
 }
 

@@ -42,12 +42,13 @@ bool slack_is_flag(const json_t *value, bool wanted);
 /* Returns an element of block_actions' `actions`, without `action_ts`: type, action_id, block_id,
  * value, text and style, as the program wrote them. `buttons` are those of the message, and may be
  * none. NULL without memory. */
-json_t *slack_action_json(const Raftogram__V1__Interaction *press,
-                          Raftogram__V1__Button *const *buttons, size_t button_count);
+[[nodiscard]] json_t *slack_action_json(const Raftogram__V1__Interaction *press,
+                                        Raftogram__V1__Button *const *buttons, size_t button_count);
 /* Finds the button of such an action in a normalized root. */
-bool slack_find_pressed(const json_t *root, const json_t *action, struct blocks_element *out);
+[[nodiscard]] bool slack_find_pressed(const json_t *root, const json_t *action,
+                                      struct blocks_element *out);
 /* Appends the buttons to a list of blocks, as blocks of the type `actions`. */
-bool slack_append_button_blocks(json_t *blocks, Raftogram__V1__Button *const *buttons,
-                                size_t count);
+[[nodiscard]] bool slack_append_button_blocks(json_t *blocks, Raftogram__V1__Button *const *buttons,
+                                              size_t count);
 
 #endif

@@ -21,13 +21,12 @@ void slack_content_warn(struct slack_content *content, const char *what)
 {
     const size_t size = strspn(what, "abcdefghijklmnopqrstuvwxyz_");
     const bool is_name = size > 0 && size <= TYPE_BYTES_MAX;
-    json_t *warning = json_sprintf("ignored_%.*s", (int)(is_name ? size : TYPE_BYTES_MAX),
-                                   is_name ? what : "element");
+    json_auto_t *warning = json_sprintf("ignored_%.*s", (int)(is_name ? size : TYPE_BYTES_MAX),
+                                        is_name ? what : "element");
     content->warnings = content->warnings != NULL ? content->warnings : json_array();
     bool is_new = json_array_size(content->warnings) < WARNINGS_MAX;
     for (size_t i = 0; i < json_array_size(content->warnings); i++) {
         is_new &= !json_equal(json_array_get(content->warnings, i), warning);
     }
     content->lacks_memory |= is_new && json_array_append(content->warnings, warning) != 0;
-    json_decref(warning);
 }

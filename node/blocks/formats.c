@@ -90,10 +90,8 @@ static bool is_initial_rich_text(const struct blocks_element *element, const cha
     if (element->type->kind != VALUE_RICH_TEXT) {
         return false;
     }
-    json_t *initial = rich_input_text(json_object_get(element->json, "initial_value"));
-    const bool is_initial = strcmp(blocks_string(initial), text) == 0;
-    json_decref(initial);
-    return is_initial;
+    json_auto_t *initial = rich_input_text(json_object_get(element->json, "initial_value"));
+    return strcmp(blocks_string(initial), text) == 0;
 }
 
 const char *element_find_format_error(const struct blocks_element *element, const char *text)

@@ -61,13 +61,12 @@ void layout_shorten(struct buf *text, size_t size_max)
 static int replace(Raftogram__V1__SendMessageRequest *request,
                    const Raftogram__V1__SendMessageRequest *changed)
 {
-    struct buf packed = {0};
+    SCOPED(buf) packed = {};
     json_pack_protobuf(&changed->base, &packed);
     Raftogram__V1__SendMessageRequest *copy =
         buf_failed(&packed)
             ? NULL
             : raftogram__v1__send_message_request__unpack(NULL, packed.size, packed.data);
-    buf_finish(&packed);
     if (copy == NULL) {
         return ERR_NOMEM;
     }
@@ -100,7 +99,7 @@ int layout_derive(Raftogram__V1__SendMessageRequest *request, size_t payload_byt
                   const char **error)
 {
     const struct bytes text = bytes_of_text(request->layout);
-    json_t *layout = NULL;
+    json_auto_t *layout = NULL;
     int rc = text.size <= LAYOUT_BYTES_MAX ? blocks_parse(text, &layout) : ERR_FULL;
     if (rc != 0) {
         *error = rc == ERR_FULL ? TOO_LARGE : "it must be a JSON object of at most 32 levels";
@@ -108,7 +107,7 @@ int layout_derive(Raftogram__V1__SendMessageRequest *request, size_t payload_byt
     }
     /* It is an argument of Slack's methods, and would replace the text that the web UI shows. */
     (void)json_object_del(layout, "markdown_text");
-    struct slack_content content = {.has_layout = true};
+    SCOPED(slack_content) content = {.has_layout = true};
     const char *refusal = slack_content_read(&content, layout);
     if (layout_is_drawn(layout)) {
         layout_shorten(&content.text,
@@ -116,13 +115,12 @@ int layout_derive(Raftogram__V1__SendMessageRequest *request, size_t payload_byt
     }
     SCOPED(buf) stored = {};
     rc = layout_encode(layout, &stored, error);
-    if (rc == 0 && refusal != NULL && !content.lacks_memory && strcmp(refusal, "no_text") != 0) {
-        *error = "a button needs a text of 1 to 75 characters, and its value has at most 2000";
-        rc = ERR_INVALID;
-    } else if (rc == 0) {
-        rc = complete(request, layout, &content, buf_text(&stored));
+    if (rc != 0) {
+        return rc;
     }
-    slack_content_finish(&content);
-    json_decref(layout);
-    return rc;
+    if (refusal != NULL && !content.lacks_memory && strcmp(refusal, "no_text") != 0) {
+        *error = "a button needs a text of 1 to 75 characters, and its value has at most 2000";
+        return ERR_INVALID;
+    }
+    return complete(request, layout, &content, buf_text(&stored));
 }

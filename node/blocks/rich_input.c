@@ -149,14 +149,11 @@ static json_t *edited_json(json_t *kept, const char *text)
 
 json_t *rich_input_json(json_t *initial, const char *text)
 {
-    json_t *kept = json_object();
-    json_t *shown = kept != NULL ? text_of(initial, kept) : NULL;
-    json_t *result = NULL;
-    if (shown != NULL) {
-        result = strcmp(json_string_value(shown), text) == 0 ? json_incref(initial)
-                                                             : edited_json(kept, text);
+    json_auto_t *kept = json_object();
+    json_auto_t *shown = kept != NULL ? text_of(initial, kept) : NULL;
+    if (shown == NULL) {
+        return NULL;
     }
-    json_decref(shown);
-    json_decref(kept);
-    return result;
+    return strcmp(json_string_value(shown), text) == 0 ? json_incref(initial)
+                                                       : edited_json(kept, text);
 }

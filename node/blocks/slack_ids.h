@@ -16,8 +16,9 @@ struct slack_id {
  * file. */
 struct slack_id slack_id(char letter, const char *id);
 /* False: `text` is not what slack_id() makes with one of these letters. */
-bool slack_read_id(struct bytes text, const char *letters, char out[SLACK_OWN_ID_BYTES_MAX + 1]);
+[[nodiscard]] bool slack_read_id(struct bytes text, const char *letters,
+                                 char out[SLACK_OWN_ID_BYTES_MAX + 1]);
 /* Reads a U or B id, "@id" or our own id. False: it is empty, too long or not UTF-8. */
-bool slack_read_user(struct bytes text, char out[SLACK_OWN_ID_BYTES_MAX + 1]);
+[[nodiscard]] bool slack_read_user(struct bytes text, char out[SLACK_OWN_ID_BYTES_MAX + 1]);
 
 #endif

@@ -72,8 +72,8 @@ static json_t *element_json(const struct blocks_element *element, const json_t *
 {
     const struct element_type *type = element->type;
     json_t *value = blocks_value_of(values, element);
-    json_t *offers = element_list_offers(element);
-    json_t *items = json_array();
+    json_auto_t *offers = element_list_offers(element);
+    json_auto_t *items = json_array();
     bool is_complete = offers != NULL && items != NULL;
     for (size_t i = 0; is_complete && i < blocks_item_count(value); i++) {
         json_t *item = item_json(element, blocks_string(blocks_item(value, i)), offers, values);
@@ -88,8 +88,6 @@ static json_t *element_json(const struct blocks_element *element, const json_t *
         json = with_texts(json, json_object_get(offers, blocks_string(value)));
     }
     json_t *zone = json_object_get(element->json, "timezone");
-    json_decref(offers);
-    json_decref(items);
     return zone != NULL ? with(json, "timezone", json_incref(zone)) : json;
 }
 

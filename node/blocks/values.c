@@ -125,14 +125,10 @@ static int check_element(void *context, const struct blocks_element *element)
                           blocks_item_count(stored) > 0 ? initial_item(element, stored)
                                                         : json_null());
     }
-    json_t *offers = element_list_offers(element);
-    json_t *items = list_items(element, blocks_value_of(checker->given, element), offers);
-    const int rc = offers != NULL && items != NULL
-                       ? put_items(checker, element, is_used, items, offers)
-                       : ERR_NOMEM;
-    json_decref(offers);
-    json_decref(items);
-    return rc;
+    json_auto_t *offers = element_list_offers(element);
+    json_auto_t *items = list_items(element, blocks_value_of(checker->given, element), offers);
+    return offers != NULL && items != NULL ? put_items(checker, element, is_used, items, offers)
+                                           : ERR_NOMEM;
 }
 
 int blocks_check_values(const json_t *root, const json_t *given, const struct blocks_element *used,
@@ -163,14 +159,13 @@ static int visit_choices(void *context, const struct blocks_element *element)
         return 0;
     }
     json_t *value = blocks_value_of(walk->values, element);
-    json_t *offers = element_list_offers(element);
+    json_auto_t *offers = element_list_offers(element);
     int rc = offers != NULL ? 0 : ERR_NOMEM;
     for (size_t i = 0; rc == 0 && i < blocks_item_count(value); i++) {
         const struct blocks_choice choice = {element, blocks_string(blocks_item(value, i)),
                                              element->type->kind == VALUE_USER};
         rc = json_object_get(offers, choice.id) == NULL ? walk->each(walk->context, &choice) : 0;
     }
-    json_decref(offers);
     return rc;
 }
 

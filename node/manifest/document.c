@@ -56,21 +56,22 @@ static json_t *read_value(struct reader *reader, unsigned depth);
 static bool read_member(struct reader *reader, json_t *object, unsigned depth)
 {
     const yaml_mark_t mark = reader->event.start_mark;
-    json_t *key = read_value(reader, depth);
-    json_t *value = key != NULL && advance(reader) ? read_value(reader, depth) : NULL;
+    json_auto_t *key = read_value(reader, depth);
+    json_auto_t *value = key != NULL && advance(reader) ? read_value(reader, depth) : NULL;
     const char *name = json_string_value(key);
-    bool is_read = value != NULL;
-    if (is_read && name == NULL) {
-        is_read = fail(reader, mark, "a key must be a text; fill in any {{placeholder}}");
-    } else if (is_read && json_object_get(object, name) != NULL) {
-        is_read = fail(reader, mark, "this key is there twice");
-    } else if (is_read && strcmp(name, "<<") == 0 && !json_is_object(value)) {
-        is_read = fail(reader, mark, "<< must be followed by one mapping");
+    if (value == NULL) {
+        return false;
     }
-    is_read = is_read && json_object_set(object, name, value) == 0;
-    json_decref(key);
-    json_decref(value);
-    return is_read;
+    if (name == NULL) {
+        return fail(reader, mark, "a key must be a text; fill in any {{placeholder}}");
+    }
+    if (json_object_get(object, name) != NULL) {
+        return fail(reader, mark, "this key is there twice");
+    }
+    if (strcmp(name, "<<") == 0 && !json_is_object(value)) {
+        return fail(reader, mark, "<< must be followed by one mapping");
+    }
+    return json_object_set(object, name, value) == 0;
 }
 
 static bool read_items(struct reader *reader, json_t *parent, unsigned depth)

@@ -85,7 +85,7 @@ static json_t *read_list(struct reading *reading, const char *path, size_t count
 
 static json_t *read_command(struct reading *reading, json_t *item)
 {
-    json_t *given = require_text(reading, item, "command", NAME_BYTES_MAX);
+    json_auto_t *given = require_text(reading, item, "command", NAME_BYTES_MAX);
     if (given == NULL) {
         return NULL;
     }
@@ -95,7 +95,6 @@ static json_t *read_command(struct reading *reading, json_t *item)
     for (size_t i = 0; text[i] != '\0'; i++) {
         name[i] = (char)tolower((unsigned char)text[i]);
     }
-    json_decref(given);
     if (app_is_reserved_command(name) || !app_is_command_name(bytes_of_text(name))) {
         buf_printf(&reading->notes, "/%s: not supported, because %s.\n", name,
                    app_is_reserved_command(name) ? "the chat itself has this command"
@@ -242,15 +241,11 @@ static json_t *read_app(struct reading *reading)
     json_t *commands =
         read_list(reading, "features.slash_commands", APP_COMMANDS_MAX, read_command);
     json_t *features = read_features(reading);
-    json_t *app =
+    json_auto_t *app =
         json_pack("{ss,so,so,so,sb,so}", "botId", id, "displayName", name, "commands", commands,
                   "features", features, "onlySends", !manifest_needs_reading(reading->document),
                   "notes", list_notes(reading));
-    if (reading->has_failed) {
-        json_decref(app);
-        return NULL;
-    }
-    return app;
+    return reading->has_failed ? NULL : json_incref(app);
 }
 
 /* libyaml's own messages do not name these. Returns NULL if there is none. */
@@ -278,7 +273,7 @@ json_t *manifest_read_app(struct bytes text, struct json_error *error)
         fail(&reading, "the manifest", "must be saved as UTF-8");
         return NULL;
     }
-    json_t *root = document_parse(text, error);
+    json_auto_t *root = document_parse(text, error);
     json_t *exported = document_find(root, "manifest"); /* by Slack's apps.manifest.export */
     reading.document = exported != NULL ? exported : root;
     json_t *app = root != NULL ? read_app(&reading) : NULL;
@@ -288,6 +283,5 @@ json_t *manifest_read_app(struct bytes text, struct json_error *error)
         (void)snprintf(error->text + size, sizeof(error->text) - size, "; the text has %s", cause);
     }
     buf_finish(&reading.notes);
-    json_decref(root);
     return app;
 }

@@ -24,6 +24,6 @@
  *   features     as in SetAppFeaturesRequest
  *   onlySends    no scope needs the permission read in public channels
  *   notes        sentences that name what is not supported */
-json_t *manifest_read_app(struct bytes text, struct json_error *error);
+[[nodiscard]] json_t *manifest_read_app(struct bytes text, struct json_error *error);
 
 #endif

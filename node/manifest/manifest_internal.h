@@ -7,12 +7,12 @@
 /* ---- document.c ---- */
 
 /* Returns the tree, or NULL with `error`. YAML's scalars are strings or null. */
-json_t *document_parse(struct bytes text, struct json_error *error);
+[[nodiscard]] json_t *document_parse(struct bytes text, struct json_error *error);
 /* Finds a member by a path such as "features.app_home". Returns NULL also for null. */
 json_t *document_find(json_t *value, const char *path);
 bool document_is_true(const json_t *value);
 /* Appends a text as one trimmed line without control characters. False: it was cut. */
-bool document_append_line(const char *text, size_t bytes_max, struct buf *out);
+[[nodiscard]] bool document_append_line(const char *text, size_t bytes_max, struct buf *out);
 
 /* ---- unsupported.c ---- */
 

@@ -379,7 +379,7 @@ static const char *take_link(struct line *line, const char *at)
     if (is_image(line, at) && !buf_failed(line->out)) {
         buf_cut(line->out, line->out->size - 1);
     }
-    struct buf label = {0};
+    SCOPED(buf) label = {};
     for (const char *sign = at + 1; sign <= at + link.label.size; sign++) {
         const bool is_last = sign == at + link.label.size;
         buf_append(&label, sign, is_last || *sign != '\\' || !is_in((uint8_t)sign[1], "[]"));
@@ -397,7 +397,6 @@ static const char *take_link(struct line *line, const char *at)
                                                                   .is_label = true,
                                                                   .is_excerpt = line->is_excerpt});
     line->out->failed |= buf_failed(&label);
-    buf_finish(&label);
     if (line->has_tokens) {
         put_token(line, PLAIN_LINK);
         return link.end;

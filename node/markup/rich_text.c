@@ -232,7 +232,7 @@ static void append_elements(struct slack_writer *writer, const json_t *parent, b
     SCOPED(buf) text = {};
     unsigned current = 0;
     for (size_t i = 0; i < json_array_size(elements); i++) {
-        json_t *raw = parse_raw(json_array_get(elements, i));
+        json_auto_t *raw = parse_raw(json_array_get(elements, i));
         const json_t *element = raw != NULL ? raw : json_array_get(elements, i);
         buf_reset(&text);
         const enum content content = write_element(writer, element, is_preformatted, &text);
@@ -243,7 +243,6 @@ static void append_elements(struct slack_writer *writer, const json_t *parent, b
                           writer->out);
         }
         writer->out->failed |= buf_failed(&text);
-        json_decref(raw);
     }
     restyle(&current, 0, writer->out);
 }

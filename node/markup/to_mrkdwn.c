@@ -192,17 +192,14 @@ static void write_tokens(struct line *line)
 
 static bool read_alike(struct buf *a, struct buf *b)
 {
-    struct buf read[2] = {{0}};
-    mrkdwn_write_text(buf_text(a), &read[0]);
-    mrkdwn_write_text(buf_text(b), &read[1]);
-    if (!bytes_equal(buf_bytes(&read[0]), buf_bytes(&read[1]))) { /* equal drafts end up equal */
-        markup_finish(0, &read[0]);
-        markup_finish(0, &read[1]);
+    SCOPED(buf) read_a = {}, read_b = {};
+    mrkdwn_write_text(buf_text(a), &read_a);
+    mrkdwn_write_text(buf_text(b), &read_b);
+    if (!bytes_equal(buf_bytes(&read_a), buf_bytes(&read_b))) { /* equal drafts end up equal */
+        markup_finish(0, &read_a);
+        markup_finish(0, &read_b);
     }
-    const bool are_alike = bytes_equal(buf_bytes(&read[0]), buf_bytes(&read[1]));
-    buf_finish(&read[0]);
-    buf_finish(&read[1]);
-    return are_alike;
+    return bytes_equal(buf_bytes(&read_a), buf_bytes(&read_b));
 }
 
 /* A fence may be closed by one in a later line. */
