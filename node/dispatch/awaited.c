@@ -51,10 +51,8 @@ bool awaited_read(struct dispatch *dispatch, struct dispatch_status *status)
 bool awaited_propose(struct dispatch *dispatch, const struct dispatch_call *call,
                      struct buf *command, struct dispatch_status *status)
 {
-    SCOPED(buf) described = {};
-    SCOPED(buf) event = {};
+    SCOPED(buf) described = {}, event = {};
     struct command_guard guard;
-    bool is_done = false;
     if (call != NULL && !buf_failed(command)) {
         access_describe(dispatch, &call->caller, call->method, &described);
         events_describe_call(dispatch, call, buf_bytes(command), &event);
@@ -64,15 +62,14 @@ bool awaited_propose(struct dispatch *dispatch, const struct dispatch_call *call
     }
     if (buf_failed(command) || buf_failed(&described) || buf_failed(&event)) {
         dispatch_status_of_error(ERR_NOMEM, status);
-    } else {
-        const struct node_request request = {.kind = NODE_REQUEST_COMMAND,
-                                             .may_forward = true,
-                                             .may_repeat = true,
-                                             .command = command->data,
-                                             .command_size = (uint32_t)command->size,
-                                             .event = buf_bytes(&event),
-                                             .caller = buf_bytes(&described)};
-        is_done = ask(dispatch, request, status) && awaited_read(dispatch, status);
+        return false;
     }
-    return is_done;
+    const struct node_request request = {.kind = NODE_REQUEST_COMMAND,
+                                         .may_forward = true,
+                                         .may_repeat = true,
+                                         .command = command->data,
+                                         .command_size = (uint32_t)command->size,
+                                         .event = buf_bytes(&event),
+                                         .caller = buf_bytes(&described)};
+    return ask(dispatch, request, status) && awaited_read(dispatch, status);
 }

@@ -1,6 +1,7 @@
 /* The life of dispatch. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/active_people.h"
 #include "dispatch/login/attempts.h"
@@ -14,29 +15,17 @@
 static int create_parts(struct dispatch *dispatch)
 {
     struct dispatch_core *core = dispatch->core;
+    core->allowances = allowances_create();
+    dispatch->passwords = passwords_create();
+    dispatch->attempts = attempts_create();
+    core->catch_ups = catch_ups_create(dispatch);
+    core->waits = waits_create(dispatch);
+    core->shares = shares_create(dispatch);
     int rc = clients_create(&dispatch->options.per_client, &dispatch->clients);
-    if (rc == 0) {
-        rc = allowances_create(&dispatch->core->allowances);
-    }
     if (rc == 0) {
         rc = unread_create(dispatch->chat, UNREAD_BYTES_MAX, &core->unread);
     }
-    if (rc == 0) {
-        rc = passwords_create(&dispatch->passwords);
-    }
-    if (rc == 0) {
-        rc = attempts_create(&dispatch->attempts);
-    }
-    if (rc == 0) {
-        rc = active_people_create(dispatch, &core->active_people);
-    }
-    if (rc == 0) {
-        rc = catch_ups_create(dispatch, &core->catch_ups);
-    }
-    if (rc == 0) {
-        rc = waits_create(dispatch, &core->waits);
-    }
-    return rc == 0 ? shares_create(dispatch, &core->shares) : rc;
+    return rc == 0 ? active_people_create(dispatch, &core->active_people) : rc;
 }
 
 static int start_services(struct dispatch *dispatch)
@@ -68,13 +57,11 @@ void *dispatch_state_of(const struct dispatch *dispatch, const struct service *s
 
 int dispatch_create(const struct dispatch_options *options, struct dispatch **out)
 {
-    struct dispatch *dispatch = calloc(1, sizeof(*dispatch));
     struct dispatch_core *core = calloc(1, sizeof(*core));
-    if (dispatch == NULL || core == NULL) {
-        free(dispatch);
-        free(core);
+    if (core == NULL) {
         return ERR_NOMEM;
     }
+    struct dispatch *dispatch = NEW(struct dispatch);
     CHECK(options->reader_count > 0);
     CHECK(options->reader_count + 3 <= READERS_MAX);
     dispatch->options = *options;

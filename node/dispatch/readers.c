@@ -121,9 +121,7 @@ static void *run_reader(void *context)
 int readers_start(struct dispatch *dispatch, size_t count)
 {
     dispatch->core->reader_count = count;
-    if (watches_create(&dispatch->core->watches) != 0) {
-        return ERR_NOMEM;
-    }
+    dispatch->core->watches = watches_create();
     for (size_t i = 0; i < count + 3; i++) {
         struct reader *reader = &dispatch->core->readers[i];
         reader->dispatch = dispatch;

@@ -2,7 +2,6 @@
  * limits on calls and uploads bound that queue. */
 #include "dispatch/shares.h"
 
-#include "base/errors.h"
 #include "base/memory.h"
 #include "chat/accounts/account_command.h"
 #include "chat/accounts/share_queries.h"
@@ -25,14 +24,13 @@ struct waiter {
     void (*next)(struct work *work);
 };
 
-int shares_create(struct dispatch *dispatch, struct shares **out)
+struct shares *shares_create(struct dispatch *dispatch)
 {
     struct shares *shares = NEW(struct shares);
     shares->dispatch = dispatch;
     pthread_mutex_init(&shares->lock, NULL);
     list_init(&shares->waiters);
-    *out = shares;
-    return 0;
+    return shares;
 }
 
 void shares_destroy(struct shares *shares)

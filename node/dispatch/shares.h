@@ -9,8 +9,7 @@
 struct shares;
 struct work;
 
-/* Errors: ERR_NOMEM. */
-[[nodiscard]] int shares_create(struct dispatch *dispatch, struct shares **out);
+[[nodiscard]] struct shares *shares_create(struct dispatch *dispatch);
 /* After dispatch_streams_finish(). Accepts NULL. */
 void shares_destroy(struct shares *shares);
 
@@ -22,7 +21,8 @@ void shares_prepare(struct work *work, enum share_kind kind, void (*next)(struct
 /* Calls `next` after a recount, on a thread that may wait, or ends the call. */
 void shares_run(struct work *work, void (*next)(struct work *work));
 /* Proposes a change, as awaited_propose() does. */
-bool shares_propose(struct dispatch *dispatch, const struct dispatch_call *call,
-                    const struct share_change *change, struct dispatch_status *status);
+[[nodiscard]] bool shares_propose(struct dispatch *dispatch, const struct dispatch_call *call,
+                                  const struct share_change *change,
+                                  struct dispatch_status *status);
 
 #endif

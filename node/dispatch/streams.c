@@ -140,26 +140,20 @@ int dispatch_stream_open(struct dispatch *dispatch, const struct dispatch_caller
         protobuf_c_message_free_unpacked(request, NULL);
         return ERR_CLOSED;
     }
-    struct dispatch_stream *stream = calloc(1, sizeof(*stream));
-    if (stream != NULL) {
-        *stream = (struct dispatch_stream){.dispatch = dispatch,
-                                           .method = method,
-                                           .handler = handler,
-                                           .events = *events,
-                                           .request = request,
-                                           .deadline_ns = deadline_ns};
-        access_keep_caller(&stream->caller, caller);
-        pthread_mutex_init(&stream->lock, NULL);
-        pthread_cond_init(&stream->changed, NULL);
-        *out = stream;
-    }
-    if (stream == NULL || dispatch_run_apart(dispatch, run_stream, stream) != 0) {
-        if (stream != NULL) {
-            *out = NULL;
-            free_stream(stream);
-        } else {
-            protobuf_c_message_free_unpacked(request, NULL);
-        }
+    struct dispatch_stream *stream = NEW(struct dispatch_stream);
+    *stream = (struct dispatch_stream){.dispatch = dispatch,
+                                       .method = method,
+                                       .handler = handler,
+                                       .events = *events,
+                                       .request = request,
+                                       .deadline_ns = deadline_ns};
+    access_keep_caller(&stream->caller, caller);
+    pthread_mutex_init(&stream->lock, NULL);
+    pthread_cond_init(&stream->changed, NULL);
+    *out = stream;
+    if (dispatch_run_apart(dispatch, run_stream, stream) != 0) {
+        *out = NULL;
+        free_stream(stream);
         handler->end(dispatch);
         dispatch_status_of_error(ERR_NOMEM, status);
         dispatch_count_call(dispatch, method->id, status->code);

@@ -2,7 +2,6 @@
 #include "dispatch/waits.h"
 
 #include "base/check.h"
-#include "base/errors.h"
 #include "base/memory.h"
 #include "dispatch/dispatch_internal.h"
 
@@ -39,7 +38,7 @@ static void wake_reader(struct hub_listener *listener)
         &CONTAINER_OF(listener, struct waits, listener)->dispatch->core->readers[0].mailbox);
 }
 
-int waits_create(struct dispatch *dispatch, struct waits **out)
+struct waits *waits_create(struct dispatch *dispatch)
 {
     struct waits *waits = NEW(struct waits);
     waits->dispatch = dispatch;
@@ -50,8 +49,7 @@ int waits_create(struct dispatch *dispatch, struct waits **out)
     for (size_t i = 0; i < BUCKET_COUNT; i++) {
         list_init(&waits->by_owner[i]);
     }
-    *out = waits;
-    return 0;
+    return waits;
 }
 
 void waits_destroy(struct waits *waits)
@@ -197,15 +195,13 @@ bool work_wait(struct work *work, uint64_t topic, uint32_t wait_ms)
         return false;
     }
     if (atomic_load(&work->dispatch->is_ending)) {
-        dispatch_status_set(&call->status, DISPATCH_UNAVAILABLE, "DRAINING",
-                            "this node is shutting down: call another");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_UNAVAILABLE, "DRAINING",
+                  "this node is shutting down: call another");
     } else if (wait == NULL && add_wait(work, topic, until_ns)) {
         work_post(work, read_again); /* the hub knows nothing of a change since the first read */
     } else if (wait == NULL || !park(wait, now_ns)) {
-        dispatch_status_set(&call->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
-                            "too many reads wait for a change: try again later");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                  "too many reads wait for a change: try again later");
     }
     return true;
 }

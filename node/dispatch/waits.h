@@ -24,12 +24,11 @@ struct work;
  * the first call, or the deadline is near. True: do not touch the work or its request any more.
  * Either it has failed, or the caller is checked again and read() runs again, possibly at once and
  * with no change. It uses work->kept, and the topic of the first call. */
-bool work_wait(struct work *work, uint64_t topic, uint32_t wait_ms);
+[[nodiscard]] bool work_wait(struct work *work, uint64_t topic, uint32_t wait_ms);
 
 /* ---- for dispatch ---- */
 
-/* Errors: ERR_NOMEM. */
-[[nodiscard]] int waits_create(struct dispatch *dispatch, struct waits **out);
+[[nodiscard]] struct waits *waits_create(struct dispatch *dispatch);
 /* Every call must have ended. Accepts NULL. */
 void waits_destroy(struct waits *waits);
 /* Resumes the reads that are woken or due. The first reader calls it in every iteration. */

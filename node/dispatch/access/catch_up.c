@@ -89,7 +89,7 @@ bool catch_up_await(struct dispatch *dispatch, struct catch_up *waiter)
     return has_room;
 }
 
-int catch_ups_create(struct dispatch *dispatch, struct catch_ups **out)
+struct catch_ups *catch_ups_create(struct dispatch *dispatch)
 {
     struct catch_ups *catch_ups = NEW(struct catch_ups);
     catch_ups->dispatch = dispatch;
@@ -97,8 +97,7 @@ int catch_ups_create(struct dispatch *dispatch, struct catch_ups **out)
     list_init(&catch_ups->covered);
     list_init(&catch_ups->waiting);
     pthread_mutex_init(&catch_ups->lock, NULL);
-    *out = catch_ups;
-    return 0;
+    return catch_ups;
 }
 
 void catch_ups_destroy(struct catch_ups *catch_ups)

@@ -17,12 +17,11 @@ struct catch_up {
     void (*done)(struct catch_up *waiter, const struct dispatch_status *status);
 };
 
-/* Errors: ERR_NOMEM. */
-[[nodiscard]] int catch_ups_create(struct dispatch *dispatch, struct catch_ups **out);
+[[nodiscard]] struct catch_ups *catch_ups_create(struct dispatch *dispatch);
 /* Nobody may be waiting. Accepts NULL. */
 void catch_ups_destroy(struct catch_ups *catch_ups);
 
 /* False: too many are waiting, and done() does not run. */
-bool catch_up_await(struct dispatch *dispatch, struct catch_up *waiter);
+[[nodiscard]] bool catch_up_await(struct dispatch *dispatch, struct catch_up *waiter);
 
 #endif

@@ -59,12 +59,14 @@ struct caller_facts channel_access_describe_in(const struct access_view *view,
 /* Finds the channel of a call, for its method's action. `request` has the channel_id, and may name
  * a person; NULL: nobody is named. `*is_privileged` is set if `manage` or `access` was used. False:
  * `status` says why not. */
-bool channel_access_find_for_call(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                                  const struct dispatch_method *method, const char *channel_id,
-                                  const ProtobufCMessage *request, struct channel_info *out,
-                                  bool *is_privileged, struct dispatch_status *status);
+[[nodiscard]] bool
+channel_access_find_for_call(struct dispatch *dispatch, const struct dispatch_caller *caller,
+                             const struct dispatch_method *method, const char *channel_id,
+                             const ProtobufCMessage *request, struct channel_info *out,
+                             bool *is_privileged, struct dispatch_status *status);
 /* In work.c: the same for a unary call. False: the call has been ended. */
-bool work_find_channel(struct work *work, const char *channel_id, struct channel_info *out);
+[[nodiscard]] bool work_find_channel(struct work *work, const char *channel_id,
+                                     struct channel_info *out);
 
 /* ---- lists ---- */
 

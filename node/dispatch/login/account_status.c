@@ -382,11 +382,10 @@ static enum auth_result check_subject(struct dispatch *dispatch, const struct au
     }
     /* Every account has a standing. */
     if (rc == 0 && standing.restricted_index != 0 && !principal->standing.has_account) {
-        struct buf memory = {0};
+        SCOPED(buf) memory = {};
         struct account account;
         rc =
             chat_find_account(dispatch->chat, bytes_of_text(principal->subject), &memory, &account);
-        buf_finish(&memory);
         if (rc == 0) {
             return AUTH_TOKEN_INVALID;
         }
@@ -462,7 +461,7 @@ enum auth_result account_status_find_subject(struct dispatch *dispatch, struct a
                                              struct bytes roles, struct principal **out)
 {
     uint64_t as_of = begin_look_up(dispatch);
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account = {.roles = roles};
     struct bytes names[AUTH_ROLES_MAX];
     struct principal *principal = NULL;
@@ -474,7 +473,6 @@ enum auth_result account_status_find_subject(struct dispatch *dispatch, struct a
     if (rc == 0) {
         rc = auth_from_forward(rules, subject, names, count, &principal);
     }
-    buf_finish(&memory);
     if (rc != 0) {
         return rc == ERR_INVALID ? AUTH_TOKEN_INVALID : result_of(rc);
     }
@@ -514,7 +512,7 @@ enum auth_result account_status_find_person(struct dispatch *dispatch, struct au
                                             const struct principal *person, struct principal **out)
 {
     uint8_t hash[ACCOUNT_HASH_BYTES];
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     struct principal *exchanged = NULL;
     account_status_hash_identity(person->profile.issuer, person->profile.sub, hash);
@@ -522,7 +520,6 @@ enum auth_result account_status_find_person(struct dispatch *dispatch, struct au
     if (rc == 0) {
         rc = auth_from_person(rules, person, account.id, &exchanged);
     }
-    buf_finish(&memory);
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? AUTH_TOKEN_MISSING : AUTH_NO_MEMORY;
     }

@@ -1,7 +1,6 @@
 /* The table of failed logins. */
 #include "dispatch/login/attempts.h"
 
-#include "base/errors.h"
 #include "base/memory.h"
 #include "chat/accounts/account.h"
 #include "chat/hash_table.h"
@@ -44,12 +43,11 @@ struct attempt attempt_of(const char *address, struct bytes user)
     return attempt;
 }
 
-int attempts_create(struct attempts **out)
+struct attempts *attempts_create(void)
 {
     struct attempts *attempts = NEW(struct attempts);
     pthread_mutex_init(&attempts->lock, NULL);
-    *out = attempts;
-    return 0;
+    return attempts;
 }
 
 void attempts_destroy(struct attempts *attempts)
@@ -101,12 +99,12 @@ bool attempts_allow(struct attempts *attempts, const struct attempt *attempt, ui
     return now_ns >= until_ns;
 }
 
-/* Takes the pair out of the table, or makes room for it. Returns NULL without memory. */
+/* Takes the pair out of the table, or makes room for it. */
 static struct failures *take(struct attempts *attempts, const struct attempt *attempt)
 {
     struct failures *pair = find(attempts, attempt);
     if (pair == NULL && HASH_COUNT(attempts->pairs) < ATTEMPTS_PAIRS_MAX) {
-        return calloc(1, sizeof(*pair));
+        return NEW(struct failures);
     }
     if (pair == NULL) {
         pair = attempts->pairs;

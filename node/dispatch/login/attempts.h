@@ -28,14 +28,13 @@ struct attempt attempt_of(const char *address, struct bytes user);
 
 struct attempts;
 
-/* Errors: ERR_NOMEM. */
-[[nodiscard]] int attempts_create(struct attempts **out);
+[[nodiscard]] struct attempts *attempts_create(void);
 /* Accepts NULL. */
 void attempts_destroy(struct attempts *attempts);
 
 /* False: the pair is locked out, and `status` is TOO_MANY_ATTEMPTS. Times are monotonic. */
-bool attempts_allow(struct attempts *attempts, const struct attempt *attempt, uint64_t now_ns,
-                    struct dispatch_status *status);
+[[nodiscard]] bool attempts_allow(struct attempts *attempts, const struct attempt *attempt,
+                                  uint64_t now_ns, struct dispatch_status *status);
 void attempts_note(struct attempts *attempts, const struct attempt *attempt, bool is_success,
                    uint64_t now_ns);
 

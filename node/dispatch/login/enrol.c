@@ -2,6 +2,7 @@
 #include "dispatch/login/enrol.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "base/text_file.h"
 #include "chat/accounts/account_command.h"
@@ -200,13 +201,12 @@ void enrol(struct dispatch *dispatch, struct enrolment *enrolment)
 {
     enrolment->status = (struct dispatch_status){0};
     enrolment->user_id[0] = '\0';
-    struct enrol_request *own = calloc(1, sizeof(*own));
-    if (own == NULL || auth_create_secret(AUTH_TOKEN_PREFIX, &enrolment->session) != 0) {
-        free(own);
+    if (auth_create_secret(AUTH_TOKEN_PREFIX, &enrolment->session) != 0) {
         dispatch_status_of_error(ERR_NOMEM, &enrolment->status);
         enrolment->done(enrolment);
         return;
     }
+    struct enrol_request *own = NEW(struct enrol_request);
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
     const bool is_admitted = encode(dispatch, rules, enrolment, &own->command);
     const uint64_t lifetime_ms = auth_accounts_of(rules)->external_lifetime_ms;

@@ -2,6 +2,7 @@
 #include "dispatch/login/overlap.h"
 
 #include "base/cluster_time.h"
+#include "base/memory.h"
 #include "chat/renewal/renewal.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_status.h"
@@ -33,7 +34,7 @@ static uint64_t overlap_ms_of(const struct auth_rules *rules)
     return part_ms < OVERLAP_MS_MAX ? part_ms : OVERLAP_MS_MAX;
 }
 
-/* Returns NULL if the token has one in flight, at the limit, or without memory. */
+/* Returns NULL if the token has one in flight, or at the limit. */
 static struct completion *create_completion(const uint8_t token[ACCOUNT_KEY_BYTES])
 {
     size_t count = 0;
@@ -44,7 +45,7 @@ static struct completion *create_completion(const uint8_t token[ACCOUNT_KEY_BYTE
         is_known |= memcmp(other->token, token, sizeof(other->token)) == 0;
         count++;
     }
-    struct completion *own = is_known || count >= COMPLETIONS_MAX ? NULL : calloc(1, sizeof(*own));
+    struct completion *own = is_known || count >= COMPLETIONS_MAX ? NULL : NEW(*own);
     if (own != NULL) {
         memcpy(own->token, token, sizeof(own->token));
         list_push_back(&in_flight, &own->link);

@@ -2,7 +2,6 @@
 #include "dispatch/login/passwords.h"
 
 #include "base/check.h"
-#include "base/errors.h"
 #include "base/memory.h"
 #include "base/thread.h"
 #include "dispatch/login/login.h"
@@ -153,14 +152,13 @@ bool passwords_submit(struct passwords *passwords, struct password_job *job,
     return has_room;
 }
 
-int passwords_create(struct passwords **out)
+struct passwords *passwords_create(void)
 {
     struct passwords *passwords = NEW(struct passwords);
     list_init(&passwords->waiting);
     pthread_mutex_init(&passwords->lock, NULL);
     pthread_cond_init(&passwords->changed, NULL);
-    *out = passwords;
-    return 0;
+    return passwords;
 }
 
 void passwords_destroy(struct passwords *passwords)

@@ -28,13 +28,12 @@ struct password_job {
     uint64_t user_turn; /* among the jobs of its network */
 };
 
-/* Errors: ERR_NOMEM. */
-[[nodiscard]] int passwords_create(struct passwords **out);
+[[nodiscard]] struct passwords *passwords_create(void);
 /* Waits for the jobs that are queued. Accepts NULL. */
 void passwords_destroy(struct passwords *passwords);
 
 /* False: too many are waiting (login.h), and `status` is OVERLOADED. */
-bool passwords_submit(struct passwords *passwords, struct password_job *job,
-                      struct dispatch_status *status);
+[[nodiscard]] bool passwords_submit(struct passwords *passwords, struct password_job *job,
+                                    struct dispatch_status *status);
 
 #endif

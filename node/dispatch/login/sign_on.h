@@ -17,7 +17,7 @@ struct sign_on_waiter {
 
 /* For a bearer JWT with an unknown key: fetches auth.jwt.jwks_url. Returns false if no fetch is
  * allowed now, or too many wait. Otherwise done() follows within 10 s, whatever the outcome. */
-bool sign_on_await_keys(struct dispatch *dispatch, struct sign_on_waiter *waiter);
+[[nodiscard]] bool sign_on_await_keys(struct dispatch *dispatch, struct sign_on_waiter *waiter);
 
 /* Returns auth.oidc.label, which may be empty, in `buffer`; NULL if OpenID Connect is off. */
 const char *sign_on_label(struct dispatch *dispatch, char buffer[SIGN_ON_LABEL_BYTES_MAX]);

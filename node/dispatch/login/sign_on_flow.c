@@ -56,7 +56,6 @@ static void refuse(sign_on_done_fn done, void *context, int code, const char *te
     done(context, &result);
 }
 
-/* Returns NULL if it has called `done`. */
 static struct step *create_step(struct dispatch *dispatch, const struct sign_on_request *request,
                                 sign_on_done_fn done, void *context)
 {
@@ -92,8 +91,7 @@ static bool adds_email(const struct step *step)
 static void redirect(void *context)
 {
     struct step *step = context;
-    SCOPED(buf) location = {};
-    SCOPED(buf) secrets = {};
+    SCOPED(buf) location = {}, secrets = {};
     int rc = provider_begin_login(step->dispatch->options.provider, step->redirect_uri,
                                   wants_email(step) && !step->is_retry, &location, &secrets);
     if (step->ticket[0] != '\0') {
@@ -129,8 +127,8 @@ void sign_on_begin(struct dispatch *dispatch, const struct sign_on_request *requ
 {
     struct provider *provider = dispatch->options.provider;
     struct step *step = create_step(dispatch, request, done, context);
-    if (step != NULL && (provider_is_discovered(provider) ||
-                         !provider_await_keys(provider, AUTH_KEYS_OIDC, redirect, step))) {
+    if (provider_is_discovered(provider) ||
+        !provider_await_keys(provider, AUTH_KEYS_OIDC, redirect, step)) {
         redirect(step);
     }
 }
@@ -174,7 +172,6 @@ static bool check_confirmed(const struct step *step, const struct auth_profile *
 {
     uint8_t hash[ACCOUNT_HASH_BYTES];
     SCOPED(buf) identity = {};
-    bool is_confirmed = false;
     account_status_hash_identity(profile->issuer, profile->sub, hash);
     base64_append(&identity, (struct bytes){hash, sizeof(hash)}, BASE64_URL);
     if (buf_failed(&identity)) {
@@ -186,7 +183,7 @@ static bool check_confirmed(const struct step *step, const struct auth_profile *
                                               .identity_name = describe(profile, name)};
         step->done(step->context, &result);
     } else if (strcmp(buf_text(&identity), step->identity) == 0) {
-        is_confirmed = true;
+        return true;
     } else {
         const struct dispatch_caller caller = {.address = step->address};
         trail_note_refusal(step->dispatch, &caller, NULL, "SignOn", bytes_of_text(profile->sub),
@@ -195,7 +192,7 @@ static bool check_confirmed(const struct step *step, const struct auth_profile *
                "The identity provider named someone other than the identity that you confirmed. "
                "Start again.");
     }
-    return is_confirmed;
+    return false;
 }
 
 enum known { KNOWN_NOT, KNOWN_WITHOUT_EMAIL, KNOWN_WITH_EMAIL };
@@ -203,8 +200,7 @@ enum known { KNOWN_NOT, KNOWN_WITHOUT_EMAIL, KNOWN_WITH_EMAIL };
 static enum known look_up(struct dispatch *dispatch, const struct auth_profile *profile)
 {
     uint8_t hash[ACCOUNT_HASH_BYTES];
-    SCOPED(buf) previous = {};
-    SCOPED(buf) memory = {};
+    SCOPED(buf) previous = {}, memory = {};
     struct account account;
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
     account_status_hash_previous(rules, profile->sub, &previous);
@@ -214,14 +210,13 @@ static enum known look_up(struct dispatch *dispatch, const struct auth_profile *
     for (size_t at = 0; rc != 0 && at < previous.size; at += ACCOUNT_HASH_BYTES) {
         rc = chat_find_external(dispatch->chat, previous.data + at, &memory, &account);
     }
-    enum known known = KNOWN_NOT;
-    if (rc == 0) {
-        /* Disabling withdraws the proof, and the provider may renew it. */
-        const bool was_proven = (account.flags & ACCOUNT_NEEDS_EMAIL_PROOF) != 0;
-        known = was_proven || account_has_proven_email(&account) ? KNOWN_WITH_EMAIL
-                                                                 : KNOWN_WITHOUT_EMAIL;
+    if (rc != 0) {
+        return KNOWN_NOT;
     }
-    return known;
+    /* Disabling withdraws the proof, and the provider may renew it. */
+    const bool was_proven = (account.flags & ACCOUNT_NEEDS_EMAIL_PROOF) != 0;
+    return was_proven || account_has_proven_email(&account) ? KNOWN_WITH_EMAIL
+                                                            : KNOWN_WITHOUT_EMAIL;
 }
 
 static void on_identified(void *context, int rc, struct principal *person, const char *email,
@@ -325,9 +320,6 @@ void sign_on_finish(struct dispatch *dispatch, const struct sign_on_request *req
                                          .address = request->address,
                                          .not_before_ms = start_ms};
     struct step *step = create_step(dispatch, &split, done, context);
-    if (step == NULL) {
-        return;
-    }
     step->is_connection |= start_ms > 0;
     callback.wants_email = wants_email(step);
     callback.needs_email = callback.wants_email && chat_restricts_addresses(dispatch->chat);

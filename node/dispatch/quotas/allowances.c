@@ -44,13 +44,12 @@ struct allowances {
     struct list holders; /* by used_ns */
 };
 
-int allowances_create(struct allowances **out)
+struct allowances *allowances_create(void)
 {
     struct allowances *allowances = NEW(struct allowances);
     pthread_mutex_init(&allowances->lock, NULL);
     list_init(&allowances->holders);
-    *out = allowances;
-    return 0;
+    return allowances;
 }
 
 void allowances_destroy(struct allowances *allowances)

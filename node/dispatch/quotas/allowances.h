@@ -15,18 +15,17 @@ struct allowance_charge {
     uint64_t bytes_ns;
 };
 
-/* Errors: ERR_NOMEM. */
-[[nodiscard]] int allowances_create(struct allowances **out);
+[[nodiscard]] struct allowances *allowances_create(void);
 /* Accepts NULL. */
 void allowances_destroy(struct allowances *allowances);
 
 /* False for the callers that have no allowance. */
 bool allowance_applies(const struct work *work);
 /* Takes one channel, at most once for a call. False: the call's status says why not. */
-bool allowance_take_channel(struct work *work);
+[[nodiscard]] bool allowance_take_channel(struct work *work);
 /* Before a command is submitted: takes what it is expected to store, and notes that in its request.
  * False: the call's status says why not. */
-bool allowance_reserve_bytes(struct work *work);
+[[nodiscard]] bool allowance_reserve_bytes(struct work *work);
 /* When that request is done: charges what it has stored instead, even beyond the allowance. */
 void allowance_settle_bytes(struct work *work);
 /* When the call ends: gives back what was certainly not used. A channel that was charged is logged

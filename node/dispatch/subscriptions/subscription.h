@@ -130,8 +130,8 @@ void subscriptions_sweep(struct reader *reader, uint64_t now_ns);
 void subscriptions_check(struct reader *reader);
 /* Decides whether the caller may have the subscription now. Unless it is a watcher, `channel` is
  * what the caller sees. False: `status` says why not. */
-bool subscription_admit(struct dispatch_subscription *subscription,
-                        const struct dispatch_caller *caller, struct channel_info *channel,
-                        struct dispatch_status *status);
+[[nodiscard]] bool subscription_admit(struct dispatch_subscription *subscription,
+                                      const struct dispatch_caller *caller,
+                                      struct channel_info *channel, struct dispatch_status *status);
 
 #endif

@@ -92,12 +92,12 @@ static int place_cursor(struct dispatch_subscription *subscription,
 static int place_watcher(struct dispatch_subscription *subscription,
                          const struct dispatch_caller *caller)
 {
-    int rc = watch_open(subscription, caller);
-    if (rc == 0 && subscription->watch->lister.is_privileged) {
+    watch_open(subscription, caller);
+    if (subscription->watch->lister.is_privileged) {
         trail_note_privilege(subscription->reader->dispatch, caller,
                              subscription_method(subscription), (struct bytes){0});
     }
-    return rc == 0 ? hub_add(&subscription->reader->listener, &subscription->hub, 0, 0) : rc;
+    return hub_add(&subscription->reader->listener, &subscription->hub, 0, 0);
 }
 
 /* Opens the subscription after its barrier, or sets `status`. */

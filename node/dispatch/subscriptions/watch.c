@@ -35,15 +35,14 @@ struct watches {
     struct retention_policy retention; /* as of the last sweep that had watchers */
 };
 
-int watches_create(struct watches **out)
+struct watches *watches_create(void)
 {
     struct watches *watches = NEW(struct watches);
     list_init(&watches->wide);
     list_init(&watches->personal);
     list_init(&watches->narrow);
     list_init(&watches->due);
-    *out = watches;
-    return 0;
+    return watches;
 }
 
 void watches_destroy(struct watches *watches)
@@ -320,7 +319,7 @@ static void tell_deferred(struct reader_job *job, struct reader *reader)
     free(deferred);
 }
 
-static int defer(struct dispatch *dispatch, const struct channel_news_item *item, uint32_t owner)
+static void defer(struct dispatch *dispatch, const struct channel_news_item *item, uint32_t owner)
 {
     struct ordered *all = &dispatch->core->watches->deferred;
     struct deferred_item *deferred = NEW(struct deferred_item);
@@ -333,11 +332,10 @@ static int defer(struct dispatch *dispatch, const struct channel_news_item *item
         memcpy(deferred->key + 2, item->stored_id.data, item->stored_id.size);
     if (ordered_find(all, deferred->node.key) != NULL) {
         free(deferred);
-        return 0;
+        return;
     }
     ordered_insert(all, &deferred->node);
     reader_post(reader_of_watchers(dispatch), &deferred->job);
-    return 0;
 }
 
 /* Errors: also ERR_NOT_FOUND. */
@@ -346,19 +344,19 @@ static int tell_members_or_defer(struct dispatch *dispatch, const struct channel
     struct telling telling = {dispatch->core->watches, item};
     struct channel_info channel;
     struct conversation conversation = {0};
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     int rc = chat_find_kept_channel(dispatch->chat, item->stored_id, &channel);
     rc = rc == 0 ? chat_find_conversation(dispatch->chat, &channel, &memory) : rc;
     rc = rc == 0 ? RECORD_DECODE(conversation_record, buf_bytes(&memory), &conversation) : rc;
     const struct bytes key = conversation.owner;
     const uint32_t owner = key.size > 0 ? table_hash(key.data, key.size) : 0;
-    buf_finish(&memory);
     if (rc != 0) {
         return rc;
     }
     uint32_t *visits = &telling.watches->visits[owner % OWNER_SLOTS];
     if (*visits >= OWNER_MEMBERS_MAX) {
-        return defer(dispatch, item, owner);
+        defer(dispatch, item, owner);
+        return 0;
     }
     *visits += (uint32_t)conversation.member_count;
     return chat_walk_members(dispatch->chat, &channel, note_at_reader, &telling);
@@ -500,7 +498,7 @@ static void open_lister(const struct watch *watch, const struct dispatch_caller 
     }
 }
 
-int watch_open(struct dispatch_subscription *subscription, const struct dispatch_caller *caller)
+void watch_open(struct dispatch_subscription *subscription, const struct dispatch_caller *caller)
 {
     struct dispatch *dispatch = subscription->reader->dispatch;
     struct watch *watch = NEW(struct watch);
@@ -527,7 +525,6 @@ int watch_open(struct dispatch_subscription *subscription, const struct dispatch
     watch->inbox.is_stale = watch_reader_id(watch)[0] != '\0' && !watch->lister.is_personal;
     file(watch);
     subscription->watch = watch;
-    return 0;
 }
 
 static bool have_same_rights(const struct channel_lister *a, const struct channel_lister *b)

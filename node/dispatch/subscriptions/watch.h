@@ -110,14 +110,12 @@ static inline void watch_enlist(const struct watch *watch, struct list *list, st
 
 /* ---- watch.c: who is told of what ---- */
 
-/* Errors: ERR_NOMEM. */
-[[nodiscard]] int watches_create(struct watches **out);
+[[nodiscard]] struct watches *watches_create(void);
 /* All watchers must have left. Accepts NULL. */
 void watches_destroy(struct watches *watches);
 
-/* Makes an admitted subscription a watcher. Errors: ERR_NOMEM. */
-[[nodiscard]] int watch_open(struct dispatch_subscription *subscription,
-                             const struct dispatch_caller *caller);
+/* Makes an admitted subscription a watcher. */
+void watch_open(struct dispatch_subscription *subscription, const struct dispatch_caller *caller);
 /* After a check of the caller: its rights may have changed. */
 void watch_renew(struct watch *watch, const struct dispatch_caller *caller);
 /* Accepts NULL. */

@@ -18,7 +18,8 @@ static struct dispatch_status status;
 static int set_up(void **state)
 {
     now_ns = NS_PER_S;
-    return attempts_create(&attempts);
+    attempts = attempts_create();
+    return 0;
 }
 
 static int tear_down(void **state)

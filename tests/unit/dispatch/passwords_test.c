@@ -90,7 +90,7 @@ static int set_up(void **state)
     memset(&shared, 0, sizeof(shared));
     job_count = 0;
     next_user = 0;
-    assert_int_equal(passwords_create(&passwords), 0);
+    passwords = passwords_create();
     assert_true(submit("198.51.100.1", ""));
     AWAIT(shared.started == 1);
     return 0;
