@@ -1,5 +1,6 @@
-/* The principals of guests. A guest has no roles. It may read and send in a set of public channels,
- * and open direct ones. rules.c and ranges.c decide by that set, so every method does. */
+/* Authorizes guests. In place of roles, a guest's principal has the set of public channels in which
+ * it may read and send. It may also open direct channels. rules.c and ranges.c check that set, so
+ * it applies to every method. */
 #ifndef RAFTOGRAM_AUTH_GUEST_H
 #define RAFTOGRAM_AUTH_GUEST_H
 
@@ -24,7 +25,7 @@ struct principal_guest {
 size_t auth_guest_seek(const struct principal_guest *guest, struct bytes id);
 bool auth_guest_has(const struct principal_guest *guest, struct bytes id);
 
-/* True if two principals of the same rules may do the same. */
+/* True if two principals of the same rules have the same permissions. */
 bool principal_has_same_rights(const struct principal *a, const struct principal *b);
 
 #endif

@@ -1,5 +1,6 @@
-/* What is true of a kind of command. Each kind has one row, in its feature's NAME_commands.c, and
- * the encoding, apply, the driver and `-dump-log` know a kind only by that row.
+/* The row that declares a kind of command: how it is encoded, checked, applied and printed. Each
+ * kind has one, in its feature's NAME_commands.c. The codec, apply, the driver and `-dump-log` know
+ * a kind only by its row.
  *
  * Every member is required unless its comment says what NULL or 0 means. Once released, a row's
  * number, name, format and fields never change. */
@@ -34,7 +35,7 @@ enum command_head {
 
 enum command_creation { COMMAND_CREATES_NOTHING, COMMAND_CREATES_PUBLIC, COMMAND_CREATES_PRIVATE };
 
-/* Decides whether a full node admits a command (driver/space/space.h). */
+/* Decides whether a node whose disk is nearly full admits a command (driver/space/space.h). */
 enum footprint_effect {
     FOOTPRINT_GROWS,
     FOOTPRINT_URGENT, /* it writes little and cannot wait, so it may use part of the reserve */
@@ -69,16 +70,17 @@ struct command_type {
     /* Runs with the chat's lock held, once the check has passed and the guard holds. A refusal goes
      * into out->outcome. After a refusal or an error, nothing has changed. */
     int (*apply)(struct chat *chat, const struct command *command, struct command_result *out);
-    /* The command has been decoded, but not checked. */
+    /* Estimates its effect on the store. The command has been decoded, but not checked. */
     struct command_footprint (*footprint)(const struct command *command);
     /* Appends " name=value" pairs for `-dump-log`, without secrets. NULL: the fields and options.
      */
     void (*describe)(const struct command *command, struct buf *out);
 
-    /* Returns the id of a channel to which later sends may fail because of it, or an empty one. The
-     * command has been decoded, but not checked. NULL: never. */
+    /* If the command may make later sends to a channel fail, returns that channel's id; otherwise
+     * an empty one. The command has been decoded, but not checked. NULL: it never does. */
     struct bytes (*closes_channel)(const struct command *command);
-    /* 0: it creates no channel with the cluster's default retention and a caller's allowance. */
+    /* The kind of channel that it creates, if that gets the cluster's default retention and counts
+     * toward the caller's allowance. 0: none. */
     enum command_creation creates;
     bool is_of_files;     /* it counts as file data in flight, and the leader writes its quota */
     bool is_bulk;         /* many follow it, so the flush waits for them */

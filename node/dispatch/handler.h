@@ -1,25 +1,33 @@
-/* How to write a method: what every service (node/services/) needs of dispatch.
+/* The interface between dispatch and the services (node/services/): what you need to write a
+ * method.
  *
- * A method is its id in dispatch.h and one row, beside its functions:
+ * A method is an id in dispatch.h and one row in its service's table, which names its functions:
  *
  *     METHOD(SET_TOPIC, "SetTopic", AUTH_SEND, METHOD_WRITES, set_topic_prepare, respond_channel,
  *            .action = CHANNEL_CURATE),
  *
- * gRPC, HTTP and the WebSocket then serve a unary one. Its call, a `struct work`, has these steps:
+ * That is enough for gRPC, HTTP and the WebSocket to serve a unary method. Each call is a `struct
+ * work`, and goes through these steps:
  *
- * 1. Dispatch identifies the caller, and writes its name into an empty author_id, reader_id or
- * user_id.
- * 2. prepare() checks the fields. For a write it encodes a command (work_prepare_command()). For a
- * read it sets request.kind to NODE_REQUEST_READ.
- * 3. Dispatch checks the row's permission on the request's channel_id or key. For an id that may be
- * a private channel's, apply decides about a write, and read() has to call work_find_channel().
- * 4. A write goes through the log, and applied() responds: work_refuse_result() first, which
- * handles every failure. A read waits for a barrier, and read() responds; if the barrier fails,
- * applied() does.
+ * 1. Dispatch identifies the caller. If the request's author_id, reader_id or user_id is empty, it
+ *    fills in the caller's name.
+ * 2. prepare() validates the fields. For a write it encodes a command (work_prepare_command()). For
+ *    a read it sets request.kind to NODE_REQUEST_READ.
+ * 3. Dispatch checks the row's permission on the request's channel_id or key. If the id may be a
+ *    private channel's, the check comes later: in apply for a write, and in work_find_channel(),
+ *    which read() must call, for a read.
+ * 4. A write goes through the log, and applied() responds. It first calls work_refuse_result(),
+ *    which handles every failure. A read waits for a read barrier, and read() responds; if the
+ *    barrier fails, applied() does.
  *
- * Every path ends in exactly one dispatch_finish_work(), which frees the work. prepare() runs again
- * if the caller's account has changed meanwhile. docs/design/extending.md lists what else a new
- * method touches. Helpers for some features: shares.h, awaited.h, subscriptions/channel_rows.h. */
+ * Build the response in work->arena with base/proto_builder.h, and send it with work_respond().
+ * There is then nothing to free, and no check for each field. services/holds/service.c is an
+ * example.
+ *
+ * Every path must end in exactly one dispatch_finish_work(), which frees the work. prepare() runs
+ * again if the caller's account has changed meanwhile. docs/design/extending.md lists what else a
+ * new method touches. Helpers for some features: shares.h, awaited.h,
+ * subscriptions/channel_rows.h. */
 #ifndef RAFTOGRAM_DISPATCH_HANDLER_H
 #define RAFTOGRAM_DISPATCH_HANDLER_H
 
@@ -43,7 +51,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-/* Messages, channels or keys in one answer. */
+/* How many messages, channels or keys one response may list. */
 #define PAGE_LIMIT_DEFAULT 100
 #define PAGE_LIMIT_MAX 1000
 #define DISPATCH_NOT_PRIVATE "everybody could read it on its way: use TLS, and take another one"
@@ -66,50 +74,52 @@ struct work {
     struct reader_job job;
     struct dispatch *dispatch;
     struct dispatch_call *call;
-    struct client *client; /* whose call is counted; may be NULL */
+    struct client *client; /* whose limits the call counts toward; may be NULL */
     /* The rules that have just verified the caller, so that steps 2 and 3 need not do it again.
      * Cleared before the call waits for anything: the caller's account may change meanwhile. */
     struct auth_rules *admission_rules;
     struct allowance_charge charge;
-    /* For the response, and whatever else lives until the call ends. It counts toward
-     * limits.memory. If it fails, dispatch sends an error in place of the command or the response.
-     */
+    /* Memory for the response, and for whatever else lives until the call ends. It counts toward
+     * limits.memory. If an allocation fails, dispatch responds with an error instead of submitting
+     * the command or sending the response. */
     struct arena arena;
     struct budget_claim arena_claim;
-    struct buf caller;  /* of a command that may be forwarded; then its admin event */
+    struct buf caller;  /* the encoded caller, for forwarding; then the admin event */
     struct buf command; /* the encoded command or scratch memory of a read, then result items */
-    /* Set by prepare(): the node is not asked. applied() answers at once if the caller has the
-     * right to call. */
+    /* Set by prepare() if the call needs neither the log nor a read barrier. applied() then
+     * responds right after the permission check. */
     bool is_local;
-    /* Set by prepare() of a read, or NULL: answers from memory alone, in dispatch_complete(), and
-     * so saves the reader's thread. Returns false if the store has to be asked. */
+    /* Optional, set by prepare() of a read: responds from memory alone, in dispatch_complete(),
+     * which saves the trip to a reader thread. Returns false if it needs the store. */
     bool (*read_memory)(struct work *work);
-    bool is_admitted;     /* its fields are good, and the caller has the right */
+    bool is_admitted;     /* it has passed validation and the permission check */
     bool has_login;       /* of a METHOD_SEES_LOGIN: it came with a valid credential */
-    bool is_denied;       /* the caller is not known, or has no right to call */
+    bool is_denied;       /* the caller is unauthenticated, or lacks the permission */
     bool is_privileged;   /* it uses `manage` or `access` of `conversations`, and is audited */
-    bool is_stranger;     /* sender_has_no_channel(): its roles decide about every channel */
-    bool may_lack_claims; /* sender_claims_write() knew of no policy */
-    void *progress;       /* of a read in several slices, which frees it; NULL: not begun */
-    bool has_item;        /* a refusal is about one message of a batch, */
-    uint32_t item;        /* at this position */
-    uint64_t begin_ns;    /* slow.c's */
-    /* Optional, set by prepare(): about how many messages and records its command writes. With it,
-     * more of a caller's commands can be in flight. The caller pays what apply measures. */
+    bool is_stranger;     /* the caller is in no private channel, so only roles count */
+    bool may_lack_claims; /* its command has no claims, as no posting policy was known */
+    void *progress;       /* state of a read in slices, which frees it; NULL: not begun */
+    bool has_item;        /* the error is about one message of a batch */
+    uint32_t item;        /* that message's position */
+    uint64_t begin_ns;    /* when the call began, for slow.c */
+    /* Optional, set by prepare(): an estimate of the messages and records that its command writes.
+     * It lets more of a caller's commands be in flight. The caller is charged what apply
+     * measures. */
     uint32_t expected_rows;
-    /* Set by prepare(): a right on the cluster that this request needs beside the method's. */
+    /* Set by prepare(): a cluster-wide permission that this request needs besides the method's. */
     uint32_t further_right;
-    /* Set by prepare() of a METHOD_RECENT_LOGIN: this request gives a thief nothing to keep. */
+    /* Set by prepare() of a METHOD_RECENT_LOGIN to skip that check, for a request from which
+     * somebody with a stolen session would gain nothing lasting. */
     bool waives_recent_login;
-    /* Set by prepare(), or NULL: for an admitted call that has more to do before its request is
-     * ready. Ends the call, or calls work_submit(), on any thread. */
+    /* Optional, set by prepare(): runs after the permission check, for a call that has more to do
+     * before its request is ready. It must end the call or call work_submit(), on any thread. */
     void (*start)(struct work *work);
     void *kept; /* work_keep() */
     void (*destroy_kept)(void *kept);
-    bool has_failed;          /* although its status is OK: for the audit log */
+    bool has_failed;          /* audit it as failed, although its status is OK */
     uint64_t *chain_as_of;    /* see dispatch_submit_in_chain(); may be NULL */
-    unsigned tries;           /* earlier ones, which the caller's account may have failed */
-    struct catch_up catch_up; /* before the next try */
+    unsigned tries;           /* retries so far, as after a change of the account */
+    struct catch_up catch_up; /* waits for this node to catch up before a retry */
 };
 
 /* ---- rows ---- */
@@ -123,22 +133,25 @@ enum method_flag {
     METHOD_STREAMS_BOTH = 1 << 2, /* its requests too */
     METHOD_OPEN = 1 << 3,         /* needs no credential */
     METHOD_AUDITED = 1 << 4,      /* also when it succeeds; denials always are */
-    /* Every caller may call it. It must show only what the caller has the permission on. */
+    /* Every caller may call it, so the handler must list only what the caller has the permission
+     * on. */
     METHOD_LISTS = 1 << 5,
-    METHOD_NAMES_OTHERS = 1 << 6, /* its user_id is whom it is about, not who acts */
+    METHOD_NAMES_OTHERS = 1 << 6, /* its user_id names the target, not the caller */
     /* Without a channel_id the permission is not checked: the handler decides. */
     METHOD_CHANNEL_OPTIONAL = 1 << 7,
     METHOD_SEES_LOGIN = 1 << 8, /* with METHOD_OPEN: its response depends on work->has_login */
-    /* It acts for a person who does not send it, and must not hold up that person's own writes. */
+    /* It writes on behalf of a person who did not send the request. Its writes are paced
+     * separately, so that they do not delay that person's own. */
     METHOD_OWN_WINDOW = 1 << 9,
     METHOD_FOR_APPS = 1 << 10, /* an app may call it without the permission (access/apps.h) */
-    /* These three are for the web UI, which holds a call while it is offline. After a long wait it
-     * asks again before one that cannot be undone, or that adds or removes members. */
+    /* These three are for the web UI, which queues calls while it is offline. After a long wait, it
+     * asks the user to confirm a call that cannot be undone, or that adds or removes members. */
     METHOD_IRREVERSIBLE = 1 << 11,
     METHOD_CHANGES_MEMBERS = 1 << 12,
     METHOD_ASKS_APP = 1 << 13,  /* it waits for an app, and its id makes a repeat safe */
-    METHOD_NO_GUESTS = 1 << 14, /* not even with the permission; an action says that itself */
-    /* Its admin event may have no target. Any other has none only if the reader may not see it. */
+    METHOD_NO_GUESTS = 1 << 14, /* guests are refused; a row's `action` may imply this */
+    /* Its admin event may have no target. For other methods, a missing target means that the reader
+     * may not see it. */
     METHOD_TARGET_OPTIONAL = 1 << 15,
     METHOD_PROBE = 1 << 16,           /* served at every capacity limit */
     METHOD_CHANGES_CLUSTER = 1 << 17, /* has effects, but is never forwarded as a command */
@@ -146,8 +159,9 @@ enum method_flag {
     METHOD_TEXT_ENCODING = 1 << 19,   /* its JSON request may have `encoding` */
     /* It does not count toward bytes_per_day: it has another limit, or must always work. */
     METHOD_NO_ALLOWANCE = 1 << 24,
-    /* Of a read. A compressed size tells how much one part of a text resembles another, so no
-     * response may have a credential, or messages of more than one channel. */
+    /* A read whose response may be compressed. The compressed size reveals how much one part of a
+     * text resembles another, so no response may have a credential, or messages of more than one
+     * channel. */
     METHOD_COMPRESSIBLE = 1 << 25,
     METHOD_CANCELLABLE = 1 << 26, /* a long read that heeds dispatch_call.is_abandoned */
     /* A session needs a recent login (login/recent.h), unless prepare() waives that. */
@@ -157,12 +171,13 @@ enum method_flag {
     METHOD_BEFORE_SIGN_ON = 1 << 29,
 };
 
-/* The functions of a method that answers with a stream (streams.c). Each call has a thread, so that
- * it may wait. */
+/* The functions of a method that responds with a stream (streams.c). Each call has its own thread,
+ * so it may block. */
 struct stream_handler {
     /* Frontend's thread. False: refused with `status`. */
     bool (*begin)(struct dispatch *dispatch, struct dispatch_status *status);
-    /* The stream's thread: answers by stream_answer(), and leaves the status of the call. */
+    /* The stream's thread: sends responses with stream_answer(), and sets the call's final
+     * status. */
     void (*run)(struct dispatch_stream *stream, const ProtobufCMessage *request,
                 struct dispatch_status *status);
     /* Undoes begin(). */
@@ -174,31 +189,31 @@ struct method_row {
     const char *name; /* as in proto/ */
     uint32_t right;   /* the caller needs one of these bits of enum auth_right; or ANY_CALLER */
     unsigned flags;   /* of enum method_flag */
-    /* Frontend's thread: checks the fields and fills in work->request. Returns true to go on.
-     * Returns false if it has refused the call by dispatch_finish_work(). It does nothing else:
-     * only later is it decided whether the caller has the right to call. */
+    /* Validates the fields and fills in work->request, on the frontend's thread. Returns true to go
+     * on, or false after it has ended the call with dispatch_finish_work(). It must have no other
+     * effect, because the caller's permission has not been checked yet. */
     bool (*prepare)(struct work *work);
     /* Responds after a command or a failed barrier. Node's thread, or the frontend's in
      * dispatch_complete(). */
     void (*applied)(struct work *work);
     /* Responds after the barrier of a read. Reader's thread. */
     void (*read)(struct work *work);
-    const struct stream_handler *stream; /* in place of those, for dispatch_stream_open() */
-    const char *forbidden;               /* says who may call it, if apply responds FORBIDDEN */
+    const struct stream_handler *stream; /* replaces those three for dispatch_stream_open() */
+    const char *forbidden;               /* error text for apply's FORBIDDEN: who may call it */
     enum channel_action action;          /* what it does in a channel, at the least */
-    const char *judged_as; /* the leader asks for the permissions of this method instead */
+    const char *judged_as;               /* if forwarded, the leader checks it as this method */
     /* The method that a forwarded command names instead, if the previous release lacks this one. */
     const char *forwarded_as;
     enum dispatch_request_size request_size;
-    /* Of a unary method, a command format above the floor: until it is in use, calls fail with
-     * MEMBER_TOO_OLD. */
+    /* The command format that a unary method needs, if that is above the floor. Until the cluster
+     * uses it, calls fail with MEMBER_TOO_OLD. */
     uint8_t format;
-    /* With it, the web UI holds the call while it is offline, and shows this: "Changing a group".
-     */
+    /* If set, the web UI queues the call while offline, with this label: "Changing a group". */
     const char *activity;
     const char *http_hint; /* see struct dispatch_method */
-    /* For a method whose success is an admin event: if the command is such a change of this method,
-     * sets the event's target and returns true. It gets unchecked commands of every kind. */
+    /* For a method whose success is an admin event. If the command is one that this method records,
+     * sets the event's target and returns true. It must cope with unvalidated commands of any
+     * kind. */
     bool (*event)(const struct command *command, struct admin_event *out);
 };
 
@@ -230,10 +245,9 @@ struct service {
     int (*start)(struct dispatch *dispatch, void *state);
     /* At a shutdown, after dispatch->is_ending is set. May run more than once. */
     void (*end_streams)(void *state);
-    /* Ends what the service does by itself, while the readers and dispatch_run_apart() still work.
-     */
+    /* Stops the service's background work. The readers and dispatch_run_apart() still work. */
     void (*stop)(void *state);
-    /* After those have ended. */
+    /* Releases its resources, after the readers and those threads have ended. */
     void (*finish)(void *state);
     /* Fills in its fields. A service with metrics of its own uses dispatch_add_metrics(). */
     void (*read_metrics)(void *state, struct dispatch_metrics *out);
@@ -246,9 +260,9 @@ void *dispatch_state_of(const struct dispatch *dispatch, const struct service *s
 
 /* ---- calls.c ---- */
 
-/* As dispatch_submit(). `chain` may be NULL. Otherwise `*as_of` is the index for the guards of the
- * chain's commands, and is set if it is 0: with one index, apply refuses every command after the
- * first that it refuses. */
+/* As dispatch_submit(), for a call in a chain of ordered commands. `chain` may be NULL. Otherwise
+ * `*as_of` is the log index in the guards of all the chain's commands, and is set if it is 0.
+ * Because they share it, once a guard fails in apply, all later ones fail too. */
 void dispatch_submit_in_chain(struct dispatch *dispatch, struct dispatch_call *call,
                               struct node_chain *chain, uint64_t *as_of);
 /* Replaces the call's principal with the current one. False: the call has been ended. */
@@ -256,15 +270,15 @@ bool work_identify_caller(struct work *work);
 /* access_is_granted() for the work's caller and a permission on the cluster. */
 bool work_is_granted(const struct work *work, enum auth_right right);
 void work_finish_denied(struct work *work);
-/* Names the caller in the command's guard, as the owner of files. */
+/* Writes the caller into the command's guard, from which apply learns who owns a file. */
 void work_name_sender(const struct work *work, struct command *command);
 /* Hands the request of an admitted call to the node. */
 void work_submit(struct work *work);
-/* After a read barrier: decides about the caller again if its account has changed. May read the
- * store. False: the call has been ended. */
+/* After a read barrier: checks the caller's credential and permission again, since its account may
+ * have changed. May read the store. False: the call has been ended. */
 bool work_confirm_caller(struct work *work);
 
-/* ---- listing.c: what the caller has the method's right on ---- */
+/* ---- listing.c: lists that are filtered by the caller's permission ---- */
 
 struct value_page {
     struct bytes after;
@@ -279,17 +293,18 @@ struct value_page {
 
 /* ---- streams.c, stream_answers.c ---- */
 
-/* Runs `fn(context)` on a thread of its own, which may wait. The caller bounds their number.
+/* Runs `fn(context)` on a new thread, where it may block. The caller must limit the number of these
+ * threads.
  * Errors: ERR_NOMEM. */
 [[nodiscard]] int dispatch_run_apart(struct dispatch *dispatch, void (*fn)(void *context),
                                      void *context);
 
 /* These run on the stream's thread. */
 struct dispatch *stream_dispatch(const struct dispatch_stream *stream);
-/* True when nobody wants the answers any more, or the node is shutting down. */
+/* True when nobody wants the responses any more, or the node is shutting down. */
 bool stream_is_over(const struct dispatch_stream *stream);
-/* Waits until the next answer is asked for, and delivers it. False: the stream is over, or its
- * client has asked for none in two minutes. */
+/* Waits until the client is ready for the next response, and delivers it. False: the stream is
+ * over, or the client has not been ready for two minutes. */
 bool stream_answer(struct dispatch_stream *stream, const ProtobufCMessage *answer);
 /* Waits for a linearizable read. Afterwards chat_applied() covers everything that was acknowledged
  * before. False: `status` says why not. */
@@ -299,7 +314,7 @@ bool stream_store_event(struct dispatch_stream *stream, struct dispatch_status *
 
 /* ---- work.c: steps and refusals ---- */
 
-/* Counts an answer with this status. */
+/* Counts a response with this status in the metrics. */
 void dispatch_count_call(struct dispatch *dispatch, enum dispatch_method_id id, int code);
 /* Ends the call: runs done(), then frees the request message and the work. `response` is NULL
  * unless the status is OK; it must be valid during done() only. */
@@ -316,7 +331,7 @@ bool work_prepare_read(struct work *work);
 /* Keeps something between the steps of the call as work->kept, and destroys what was kept before.
  * `destroy` runs when the call has ended. `kept` may be NULL. */
 void work_keep(struct work *work, void *kept, void (*destroy)(void *kept));
-/* The prepare() of a subscription, which is no unary call. */
+/* The prepare() of a streaming method: rejects a unary call of it. */
 bool work_refuse_unary(struct work *work);
 /* Ends the call with the status of its request, which was not NODE_OK. */
 void work_finish_with_outcome(struct work *work);
@@ -324,7 +339,8 @@ void work_finish_with_outcome(struct work *work);
 void work_finish_with_error(struct work *work, int error);
 /* Ends the call as if apply had refused its command. Returns false. */
 bool work_refuse(struct work *work, enum command_outcome outcome);
-/* For a request about messages of a channel. False: the call has been ended. */
+/* Validates the channel id and the number of target_sequences of a request. False: the call has
+ * been ended. */
 bool work_check_targets(struct work *work, const char *channel_id, size_t target_count);
 /* Ends the call with INVALID_ARGUMENT. Returns false, for prepare() to return. */
 bool work_refuse_field(struct work *work, const char *reason, const char *text);
@@ -335,19 +351,19 @@ bool work_prepare_command(struct work *work, const struct command *command);
 /* Makes the command that work->command holds the request. False: the call has been ended, because
  * there was no memory for it. */
 bool work_prepare_encoded(struct work *work);
-/* For a call that counts toward channels_per_day, after its command is prepared. False: the call
- * has been ended. */
-bool work_take_channel(struct work *work);
-/* True: the request failed, or its command was applied without effect, and the call has been
+/* Charges the call to channels_per_day, after its command is prepared. False: the call has been
  * ended. */
+bool work_take_channel(struct work *work);
+/* If the request failed or apply refused its command, ends the call with that error and returns
+ * true. */
 bool work_refuse_result(struct work *work);
-/* Returns the limit of a page that the client asked for, within the bounds. 0 is the default. */
+/* Returns the page size for a client's `limit`: the default for 0, and at most PAGE_LIMIT_MAX. */
 size_t work_clamp_limit(uint32_t limit);
 /* False if files are off, and have always been. */
 bool dispatch_may_have_files(const struct dispatch *dispatch);
 /* Returns NULL, or one line that says why the id is refused. */
 const char *dispatch_channel_id_fault(const char *id);
-/* Has a reader run this for the call, in its caller's turn. */
+/* Queues `run` on a reader thread, where it counts toward the caller's fair share. */
 void work_post(struct work *work, void (*run)(struct reader_job *job, struct reader *reader));
 
 /* ---- call_status.c ---- */
@@ -367,7 +383,8 @@ void dispatch_status_of_login(const struct dispatch *dispatch, enum auth_result 
 
 /* ---- parts of responses ---- */
 
-/* Returns the member's record, with empty texts for nobody. Valid as long as the process. */
+/* Returns the member's record, or one with empty texts if there is no such member. It stays valid
+ * until the process ends. */
 const struct cluster_member *dispatch_member_record(const struct dispatch *dispatch,
                                                     raft_member member);
 

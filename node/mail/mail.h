@@ -1,4 +1,4 @@
-/* Writes mails and hands them to an SMTP relay, with libcurl.
+/* Composes mails and delivers them to an SMTP relay, with libcurl.
  *
  *     struct mail *mail = mail_create(MAIL_BULK, "missed", address, user_id);
  *     buf_printf(&mail->subject, "%s wrote to you", name);
@@ -20,7 +20,7 @@
 #define MAIL_ID_BYTES 16
 #define MAIL_SUBJECT_BYTES_MAX 1024
 #define MAIL_PART_BYTES_MAX (256u << 10)
-#define MAIL_ERROR_BYTES_MAX 1200            /* our words, and a whole reply */
+#define MAIL_ERROR_BYTES_MAX 1200            /* our own text, plus a whole SMTP reply */
 #define MAIL_ATTEMPT_MAX_NS (60 * NS_PER_S)  /* until the relay takes the contents */
 #define MAIL_CONFIRM_MAX_NS (600 * NS_PER_S) /* from then on: RFC 5321, 4.5.3.2.6 */
 
@@ -34,7 +34,7 @@ bool mail_is_address(struct bytes address);
  * account take at most half of a lane's connections. */
 enum mail_lane {
     MAIL_AWAITED,    /* a call waits for it */
-    MAIL_BACKGROUND, /* it is retried for most of an hour, and for a day at a limit of the relay */
+    MAIL_BACKGROUND, /* retried for most of an hour, or for a day if the relay throttles */
     MAIL_BULK,
     MAIL_LANES,
 };
@@ -58,8 +58,8 @@ struct mail {
     uint64_t deadline_ns;            /* monotonic; UINT64_MAX: none */
     /* Runs once, on a thread of the mailer, which then destroys the mail. May be NULL. */
     void (*done)(const struct mail *mail);
-    /* Asked on that thread when the relay is ready for the contents. False withdraws the mail,
-     * which is no attempt. May be NULL. */
+    /* Called on that thread when the relay is ready for the contents. Returning false withdraws the
+     * mail, which does not count as an attempt. May be NULL. */
     bool (*is_current)(const struct mail *mail);
     void *context;
     uint64_t version; /* for is_current(): of the data from which the mail was written */
@@ -112,7 +112,7 @@ void mail_add_translated(struct mail *mail, const char *const *arguments);
 void mail_add_button(struct mail *mail, const char *label, const char *url);
 /* A title, which links to `url`, for the quotes that follow. */
 void mail_add_section(struct mail *mail, struct bytes title, const char *url);
-/* In the `text` of the next two, this is around what is struck out. */
+/* In the `text` of the next two functions, a pair of these encloses text that is struck out. */
 #define MAIL_STRUCK "\x1e"
 /* What those quotes reply to, on one line. */
 void mail_add_context(struct mail *mail, struct bytes author, struct bytes text);
@@ -142,8 +142,7 @@ struct mail_relay_options {
 /* Accepts NULL. */
 void mail_relay_release(struct mail_relay *relay);
 
-/* ---- the mailer: queues, and a thread for each connection, started when needed. Any thread ----
- */
+/* ---- the mailer: queues, and a thread per connection, started on demand. Any thread ---- */
 
 #define MAILER_QUEUE_MAX 1024 /* of a lane, with the mails that are being sent */
 #define MAILER_SHARE_MAX 128  /* of one owner in a lane, except for owner 0 */

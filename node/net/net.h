@@ -1,5 +1,6 @@
 /* The connection layer under every port: event loops, listeners, TLS, output queues, deadlines,
- * eviction, memory charges and draining. No operation but a broadcast visits idle connections.
+ * eviction, memory charges and draining. Idle connections cost no CPU time: only a broadcast visits
+ * them.
  *
  *   struct net_port        listeners, limits and one or more loops, each with a thread of its own
  *   struct net_connection  one socket; it stays on one loop
@@ -27,7 +28,7 @@
 #define NET_LOOPS_MAX 64
 #define NET_READ_BYTES_MAX 65536
 #define NET_KERNEL_UNSENT_BYTES_MAX 131072 /* of a socket, plus one packet of up to 64 KiB */
-#define NET_LIFTED_MAX 16                  /* sockets of a loop that are exempt from it */
+#define NET_LIFTED_MAX 16                  /* sockets of a loop that may exceed that limit */
 #define NET_NEVER UINT64_MAX
 
 struct net_connection;
@@ -48,9 +49,10 @@ void net_post(struct net_loop *loop, struct net_task *task);
 /* As net_post(), but if the loop sleeps, runs the task and sends its output on this thread, which
  * saves a wake-up. The caller holds no lock. */
 void net_run(struct net_loop *loop, struct net_task *task);
-/* As net_post(), for work whose cost a client decides. Owners take turns and are charged the time,
- * and all such tasks share one slice of each iteration. One owner's stay in order. On the loop.
- * Returns false if the task was posted already. */
+/* As net_post(), with fair scheduling, for work whose cost a client controls. Owners (see
+ * net_set_owner()) take turns and are charged for the time, and all such tasks share one time slice
+ * of each iteration. One owner's tasks run in order. Call it on the loop. Returns false if the task
+ * was posted already. */
 bool net_post_in_turn(struct net_loop *loop, uint32_t owner, struct net_task *task);
 bool net_is_current(const struct net_loop *loop);
 /* The monotonic time at which the current iteration began. On the loop. */
@@ -76,7 +78,7 @@ void net_timer_set(struct net_timer *timer, uint64_t due_ns);
 
 enum net_goodbye {
     NET_DRAIN,   /* finish the work in progress, and have the client go elsewhere */
-    NET_EVICTED, /* the connection is closed after the callback; net_flush() sends last words */
+    NET_EVICTED, /* closed after the callback; net_flush() can send a last message */
 };
 
 /* `state` is that of net_attach(). */
@@ -97,7 +99,8 @@ struct net_protocol {
     size_t read_bytes; /* in one iteration; at most NET_READ_BYTES_MAX */
     /* A client that takes no output for so long is closed. 0: only while memory is short. */
     uint32_t stall_ms;
-    /* It calls net_flush() after it has written, so all connections can share one large buffer. */
+    /* The protocol calls net_flush() after writing, so all its connections can share one large
+     * buffer. */
     bool is_flushing;
 };
 
@@ -121,8 +124,8 @@ const struct tls_connection *net_tls(const struct net_connection *connection);
 /* Only to identify the connection: all I/O is this module's. */
 [[nodiscard]] int net_descriptor(const struct net_connection *connection);
 
-/* Queues a copy, which is sent at the end of the iteration. The protocol bounds the queue. Without
- * memory the connection is closed. */
+/* Queues a copy, which is sent at the end of the iteration. The protocol must limit how much it
+ * queues. Without memory the connection is closed. */
 void net_write(struct net_connection *connection, struct bytes bytes);
 /* As net_write(), without a copy. The bytes must stay valid until `writable` or `closed`. */
 void net_lend(struct net_connection *connection, struct bytes bytes);
@@ -132,13 +135,13 @@ bool net_flush(struct net_connection *connection);
 size_t net_unsent(const struct net_connection *connection);
 /* True if the client has received all output, also what the kernel has taken. A system call. */
 bool net_is_drained(const struct net_connection *connection);
-/* True if output was waiting in the kernel at the last call, and the client has received 16 KiB
- * or the rest of it since. Call it before a ping, and when the response is late: the ping may be
- * behind megabytes. A system call. */
+/* Tells a slow client from a dead one, since a ping may be queued behind megabytes. True if output
+ * was waiting in the kernel at the previous call, and the client has since received 16 KiB or the
+ * rest of it. Call it before a ping, and again when the response is late. A system call. */
 bool net_check_backlog(struct net_connection *connection);
-/* Asks for `writable`. */
+/* Requests a call of `writable`. */
 void net_wake(struct net_connection *connection);
-/* Asks for the input that `data` has left. */
+/* Has `data` called again with the input that it did not consume. */
 void net_resume(struct net_connection *connection);
 /* Replaces the time of `timeout`. */
 void net_set_deadline(struct net_connection *connection, uint64_t due_ns);
@@ -150,8 +153,9 @@ void net_finish(struct net_connection *connection);
 /* Lets net_finish() discard input for up to `ms` from now, as long as it keeps coming: many clients
  * read nothing before they have sent all of a large request. */
 void net_extend_linger(struct net_connection *connection, uint32_t ms);
-/* Connections that take much of the loop's time are read in turns, by owner: a hash that names the
- * client. At first that is its address. The owner is also charged for the connection's queues. */
+/* Sets the connection's *owner*, a hash that identifies the client; at first, that of its address.
+ * Connections that take much of the loop's time are read in turns by owner, so that one client
+ * cannot starve the others. The owner is also charged for the connection's queues. */
 void net_set_owner(struct net_connection *connection, uint32_t owner);
 uint32_t net_owner(const struct net_connection *connection);
 bool net_is_closed(const struct net_connection *connection);
@@ -167,7 +171,7 @@ bool net_admit(struct net_connection *connection);
 void net_trust(struct net_connection *connection, bool is_trusted);
 
 struct net_policy {
-    uint32_t reserve_max;       /* connections that are not admitted; at most 64 */
+    uint32_t reserve_max;       /* connections beyond the limit, for probes; at most 64 */
     uint32_t reserve_short_max; /* those among them that use descriptors kept from clients */
     uint32_t reserve_ms;        /* how long they may stay; 0: no limit */
     uint32_t descriptors_kept;  /* one of ACCEPT_KEPT_BY_* */
@@ -176,7 +180,8 @@ struct net_policy {
 };
 
 extern const struct net_policy net_policy_for_clients;
-/* For a port that admits nobody: the protocol calls net_trust() for members of the cluster. */
+/* For the Raft port, where every connection stays in the reserve until the protocol has verified a
+ * member of the cluster and calls net_trust(). */
 extern const struct net_policy net_policy_for_peers;
 
 /* ---- ports ---- */
@@ -219,8 +224,8 @@ void net_port_notify(struct net_port *port);
 /* Between these two no callback of the port runs. Not on one of its loops. */
 void net_port_pause(struct net_port *port);
 void net_port_continue(struct net_port *port);
-/* net_port_stop() waits until each hold is released. For work that outlives its connection. On a
- * loop of the port. */
+/* A hold keeps net_port_stop() waiting until it is released. Use it for work that outlives its
+ * connection. Call both on a loop of the port. */
 void net_port_hold(struct net_port *port);
 void net_port_release(struct net_port *port);
 
@@ -238,7 +243,7 @@ void net_port_destroy(struct net_port *port);
 
 /* ---- memory: memory.c ---- */
 
-/* Input that has arrived in part. Each kind has a share of the budget. */
+/* Kinds of partly received input. Each kind may use only a share of the memory budget. */
 enum net_arriving {
     NET_HEADS,
     NET_BODIES,
@@ -253,13 +258,14 @@ struct budget *net_memory(const struct net_port *port);
  * dropped because its memory is needed. On the loop. */
 bool net_must_reclaim(const struct net_loop *loop, uint32_t owner, uint64_t since_ns,
                       uint64_t progress_ns);
-/* Charges `bytes` more of an input that has `held_bytes` so far. */
+/* Charges the budget for `bytes` more of an input that holds `held_bytes` so far. False:
+ * refused. */
 bool net_take_arriving(struct net_port *port, enum net_arriving kind, size_t held_bytes,
                        size_t bytes);
 /* The same for a connection. An owner who holds little may exceed the kind's share. */
 bool net_take_input(struct net_connection *connection, enum net_arriving kind, size_t held_bytes,
                     size_t bytes);
-/* Attributes all that the protocol now has of net_take_input() to the connection's owner. */
+/* Tells the budget that the connection's owner holds `bytes` in total from net_take_input(). */
 void net_attribute_input(struct net_connection *connection, size_t bytes);
 void net_give_arriving(struct net_port *port, enum net_arriving kind, size_t bytes);
 /* True if the budget is short, or large inputs have used up the share. */

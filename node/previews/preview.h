@@ -1,7 +1,10 @@
-/* Scales an image down in a sandboxed child process: this program, executed anew for each image. So
- * no image meets another, and an upgrade on disk does not change the protocol. The child has an
- * empty environment and one socket. Before it receives the image it installs a seccomp filter, for
- * amd64 or arm64, and may then only read, write, exit and map private memory.
+/* Makes previews of uploaded images. Decoders are a common target of attacks, so an image is
+ * decoded and scaled only in a sandboxed child process.
+ *
+ * The child is the running program, executed anew for each image. So it never sees two images, and
+ * an upgrade on disk does not change the protocol. It has an empty environment and one socket.
+ * Before it receives the image it installs a seccomp filter, for amd64 or arm64, and may then only
+ * read, write, exit and map private memory.
  *
  * Reading order: process.c and format.c run in the node. child.c, sandbox.c, jpeg.c, png.c, webp.c,
  * exif.c, color.c and picture.c run in the child. */
@@ -38,11 +41,12 @@ struct preview_limit {
 
 /* To be called first in main(). In the child, it does not return. */
 void preview_main(int argc, char **argv);
-/* By the first 12 bytes. */
+/* Detects the format from the first 12 bytes. */
 enum preview_format preview_format_of(struct bytes image);
-/* Blocks until the child is gone. */
+/* Scales `source` down to at most `side` pixels on each side. Blocks until the child is gone. */
 struct preview preview_make(struct bytes source, uint32_t side, const struct preview_limit *limit);
-/* Starts a child without an image. False: it can never enter its sandbox, and the log says why. */
+/* Tests the sandbox by starting a child without an image. False: it cannot work on this machine,
+ * and the log says why. */
 bool preview_probe(const struct preview_limit *limit);
 
 #endif

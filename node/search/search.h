@@ -1,10 +1,10 @@
 /* Full-text search over the chat's messages.
  *
- * The index is this node's own, and only points to messages: every hit is read from the chat. So a
- * stale entry is harmless, but a missing one would go unnoticed, and damage must be detected
- * (database.h, checkpoints.h). A thread of low priority follows the chat and takes no part in
- * apply. An index that is damaged, or that the volume has no space for, is discarded and
- * rebuilt. */
+ * Each node builds its own index, on a low-priority thread that follows the state machine and takes
+ * no part in apply. The index only points to messages: every hit is read from the chat. So a stale
+ * entry is harmless, but a missing one would go unnoticed, which is why damage must be detected
+ * (database.h, checkpoints.h). An index that is damaged, or that the volume has no space for, is
+ * discarded and rebuilt. */
 #ifndef RAFTOGRAM_SEARCH_SEARCH_H
 #define RAFTOGRAM_SEARCH_SEARCH_H
 
@@ -19,8 +19,9 @@
 /* The budget of one search: messages, and their bytes, that are read from the chat. */
 #define SEARCH_READS_MAX 20000
 #define SEARCH_READ_BYTES_MAX (32u << 20)
-/* Indexing pauses with less spare space than the first, and the index is discarded with less than
- * the second. In between, a shard can be merged: that needs twice its size for a moment. */
+/* Indexing pauses below SEARCH_PAUSE_BYTES of spare disk space, and the index is discarded below
+ * SEARCH_DISCARD_BYTES. The gap leaves space to merge a shard, which briefly needs twice its
+ * size. */
 #define SEARCH_PAUSE_BYTES (96u << 20)
 #define SEARCH_DISCARD_BYTES (8u << 20)
 
@@ -31,7 +32,8 @@ struct search_options {
     const char *dir;
     /* The public channels to index: an id, or its beginning and `*`. Each ends with a NUL. */
     struct bytes patterns;
-    /* Snowball's names of at most 8 languages whose forms can be matched. Each ends with a NUL. */
+    /* Up to 8 languages whose inflected forms can be matched, by their Snowball names. Each ends
+     * with a NUL. */
     struct bytes languages;
     /* Returns the bytes of the volume that nothing else needs. Called on any thread. */
     uint64_t (*spare_bytes)(void *context);
@@ -81,12 +83,13 @@ struct search_request {
     uint64_t wait_until_ns; /* for the index to cover what the chat has applied; monotonic */
     uint64_t deadline_ns;
     const atomic_bool *is_abandoned; /* once true, the deadline counts as passed; may be NULL */
-    const void *client; /* searches with the same one share one turn under load; may be NULL */
+    const void *client;              /* under load, clients take turns by this key; may be NULL */
     /* Finds a channel as the caller sees it. Errors: ERR_NOT_FOUND (it may not read it), those of
      * the store. */
     int (*find_channel)(void *context, struct bytes stored_id, struct channel_info *out);
-    /* Appends the plain ids of up to `limit` private channels, each with a NUL. If they are fewer,
-     * find_channel() finds no other. NULL: they are not known. Errors: those of the store. */
+    /* Appends the plain ids of up to `limit` private channels that the caller may read, each with a
+     * NUL. If it appends fewer, find_channel() must find no other. NULL: they are not known.
+     * Errors: those of the store. */
     int (*list_private)(void *context, size_t limit, struct buf *out);
     void *context;
 };

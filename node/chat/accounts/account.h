@@ -1,5 +1,8 @@
-/* Accounts, tokens and invites as the log and the store hold them. Only hashes of secrets appear
- * here. */
+/* Accounts, tokens and invites: their records in the store, and the commands that change them.
+ * Passwords, tokens and invite codes enter the log and the store only as hashes.
+ *
+ * A *subject* is the authenticated name of a caller, with or without an account. Records that later
+ * formats have extended leave out their last fields while those are all zero. */
 #ifndef RAFTOGRAM_CHAT_ACCOUNT_H
 #define RAFTOGRAM_CHAT_ACCOUNT_H
 
@@ -8,7 +11,7 @@
 #define ACCOUNT_ID_BYTES_MAX 32
 #define ACCOUNT_SUBJECT_BYTES_MAX 256
 #define ACCOUNT_NAME_BYTES_MAX 128  /* of a display name, and of a token's name */
-#define ACCOUNT_FOLDED_BYTES_MAX 32 /* so much of a folded display name is indexed */
+#define ACCOUNT_FOLDED_BYTES_MAX 32 /* the indexed prefix of a case-folded display name */
 #define ACCOUNT_ROLE_BYTES_MAX 64
 #define ACCOUNT_ROLES_MAX 64
 #define ACCOUNT_ROLES_BYTES_MAX (ACCOUNT_ROLES_MAX * (ACCOUNT_ROLE_BYTES_MAX + 1))
@@ -16,7 +19,7 @@
 #define ACCOUNT_PASSWORD_BYTES_MAX 127 /* of the encoded hash */
 #define ACCOUNT_HASH_BYTES 32          /* SHA-256 of a token or code */
 #define ACCOUNT_KEY_BYTES 12           /* of a subject key or token id: the start of a SHA-256 */
-#define ACCOUNT_SESSIONS_MAX 100       /* of one account; then the oldest ends */
+#define ACCOUNT_SESSIONS_MAX 100       /* of one account; a further one ends the oldest */
 #define ACCOUNT_API_TOKENS_MAX 100
 #define ACCOUNT_ANCESTORS_BYTES_MAX ((size_t)8 * ACCOUNT_KEY_BYTES)
 #define ACCOUNT_INVITES_MAX 1000 /* open ones of one admin */
@@ -26,7 +29,7 @@
 #define ACCOUNT_STATUS_BYTES_MAX 256
 #define ACCOUNT_AVATAR_BYTES_MAX (64u << 10)
 #define ACCOUNT_AVATAR_VERSION_BYTES 8
-#define ACCOUNT_IDENTITIES_MAX 16 /* one person under several issuers; then the oldest goes */
+#define ACCOUNT_IDENTITIES_MAX 16 /* of one account; a further one drops the oldest */
 #define ACCOUNT_IDENTITIES_BYTES_MAX (ACCOUNT_IDENTITIES_MAX * ACCOUNT_HASH_BYTES)
 #define ACCOUNT_CHANGE_BYTES_MAX 32768
 #define ACCOUNT_EXTENDED_BYTES_MAX (ACCOUNT_CHANGE_BYTES_MAX + ACCOUNT_AVATAR_BYTES_MAX)
@@ -42,7 +45,8 @@
 /* ---- lists of names: each is followed by a 0 byte ---- */
 
 void account_list_add(struct buf *list, struct bytes name);
-/* Takes the next name from the front. It is terminated. Returns false at the end. */
+/* Takes the next name from the front of the list; `out` is followed by a 0 byte. Returns false at
+ * the end. */
 bool account_list_next(struct bytes *list, struct bytes *out);
 /* The same for a list in which 8 bytes, little-endian, come before each name. */
 bool account_list_next_numbered(struct bytes *list, uint64_t *number, struct bytes *out);
@@ -56,7 +60,7 @@ bool account_is_role_list(struct bytes list);
 
 /* True for [a-z][a-z0-9_-]{0,31}. */
 bool account_is_id(struct bytes id);
-#define ACCOUNT_NUMBERED_IDS_MAX 100 /* "ann2" to "ann100" are tried; then the log index counts */
+#define ACCOUNT_NUMBERED_IDS_MAX 100 /* if "ann2" to "ann100" are taken, the log index is added */
 /* Returns the id with a number at its end, as a view of `memory`. */
 struct bytes account_number_id(struct bytes id, uint64_t number, char memory[ACCOUNT_ID_BYTES_MAX]);
 /* True if `id` could be an account, and is not that of `subject`. */
@@ -82,10 +86,10 @@ enum account_flag {
     ACCOUNT_IS_PROVISIONED = 1 << 11,    /* these three: provisioning/provisioning.h */
     ACCOUNT_IS_DEPROVISIONED = 1 << 12,
     ACCOUNT_IS_DISABLED_BY_PROVIDER = 1 << 13,
-    /* From format 12 on: disabling has once withdrawn the proof of its address, so only
-     * ACCOUNT_HAS_PROVEN_EMAIL counts. */
+    /* From format 12 on: the account was disabled at some time, which withdrew the proof of its
+     * address. The address counts as proven only with ACCOUNT_HAS_PROVEN_EMAIL. */
     ACCOUNT_NEEDS_EMAIL_PROOF = 1 << 15,
-    ACCOUNT_HAS_KEPT_MESSAGES = 1 << 16, /* from format 14 on: it was erased without them */
+    ACCOUNT_HAS_KEPT_MESSAGES = 1 << 16, /* from format 14 on: erased, but its messages were kept */
 };
 
 struct account {
@@ -98,8 +102,8 @@ struct account {
     uint64_t flags;
     /* Only extended changes set the rest. Without any of it, the record ends here. */
     struct bytes email;
-    /* The hashes of issuer and sub that log in, oldest first. Empty: every one whose record names
-     * this account. */
+    /* The OpenID Connect identities that may log in, as hashes of issuer and sub, oldest first.
+     * Empty: any whose identity_record names this account. */
     struct bytes identities;
     struct bytes status;
     uint64_t status_until_ms;    /* 0: no end */
@@ -109,14 +113,15 @@ struct account {
 };
 RECORD_TYPE(account_record, struct account, struct bytes user_id);
 RECORD_TYPE(avatar_record, struct bytes, struct bytes user_id);
-/* For each prefix of the folded display name that the id does not have. */
+/* Finds accounts by display name. It has an entry for each prefix of the folded name that the id
+ * does not share. */
 RECORD_TYPE(name_index_record, struct bytes, struct bytes prefix, struct bytes user_id);
 /* How many accounts have the role: see account_has_active_roles(). */
 RECORD_TYPE(role_count_record, struct bytes, struct bytes role);
 /* The user id that an OpenID Connect issuer and sub log in to. */
 RECORD_TYPE(identity_record, struct bytes, const uint8_t hash[ACCOUNT_HASH_BYTES]);
 RECORD_TYPE(used_setup_code_record, struct bytes, const uint8_t hash[ACCOUNT_HASH_BYTES]);
-/* The log has had an account command. */
+/* Exists once an account command has been applied. */
 RECORD_TYPE(accounts_marker_record, struct bytes, void);
 
 static inline bool account_is_guest(const struct account *account)
@@ -134,7 +139,8 @@ static inline bool account_has_left_provider(const struct account *account)
     return (account->flags & (ACCOUNT_IS_DEPROVISIONED | ACCOUNT_IS_DISABLED_BY_PROVIDER)) != 0;
 }
 
-/* False for an unclaimed account too, because nobody may ever log in to it. */
+/* True if the account counts as a holder of its roles. An unclaimed one does not, because it is
+ * possible that nobody will ever log in to it. */
 static inline bool account_has_active_roles(const struct account *account)
 {
     return (account->flags & (ACCOUNT_IS_DISABLED | ACCOUNT_IS_UNCLAIMED | ACCOUNT_IS_GUEST)) == 0;
@@ -148,15 +154,16 @@ static inline bool account_is_status_current(const struct account *account, uint
     return account->status_until_ms == 0 || now_ms < account->status_until_ms;
 }
 
-/* The enabled people who have an address. Its size does not depend on their number. */
+/* The enabled people who have one email address, in a value whose size does not depend on their
+ * number. */
 struct account_holders {
     uint8_t count[8];                  /* little-endian */
     uint8_t ids[ACCOUNT_ID_BYTES_MAX]; /* their XOR, and so the id of a sole holder */
 };
 RECORD_TYPE(email_index_record, struct bytes, const uint8_t hash[ACCOUNT_HASH_BYTES]);
 
-/* Lets the session that has proved the password connect an identity to its account. It is
- * replicated so that any node can serve the provider's callback. */
+/* A ticket lets a session that has just proved its password connect an OpenID Connect identity to
+ * its account. It is replicated so that any node can serve the provider's callback. */
 struct account_ticket {
     struct bytes hash;
     struct bytes session; /* a token's id */
@@ -165,7 +172,8 @@ struct account_ticket {
 };
 RECORD_TYPE(ticket_record, struct account_ticket, struct bytes user_id);
 
-/* What a command's guard (command.h) is compared with. The indexes are of log entries; 0: never. */
+/* When a subject last lost access. Apply compares a command's guard (command.h) with it, to refuse
+ * a command that was authorized before that. The fields are log indexes; 0: never. */
 struct account_standing {
     uint64_t restricted_index; /* the subject lost a role, its password, or all access */
     uint64_t revoked_index;    /* one of its tokens ended */
@@ -174,8 +182,8 @@ struct account_standing {
 /* Also for subjects without an account. */
 RECORD_TYPE(standing_record, struct account_standing, const uint8_t subject[ACCOUNT_KEY_BYTES]);
 
-/* When an account came to be. What its id had written before is not its own. An account from before
- * command format 13 has none. */
+/* When and how an account was created. Messages that were written under its id before that do not
+ * belong to it. An account from before command format 13 has no origin. */
 struct account_origin {
     uint64_t index; /* of the log entry */
     uint64_t time_ms;
@@ -184,8 +192,8 @@ struct account_origin {
 };
 RECORD_TYPE(account_origin_record, struct account_origin, const uint8_t subject[ACCOUNT_KEY_BYTES]);
 
-/* An origin in the future was dated by a clock that has since been corrected, and proves nothing.
- */
+/* True if the account was created after `written_ms`. An origin in the future was dated by a clock
+ * that has since been corrected, and proves nothing. */
 static inline bool account_is_later(const struct account_origin *origin, uint64_t written_ms,
                                     uint64_t now_ms)
 {
@@ -239,7 +247,7 @@ static inline uint64_t account_login_ms(const struct account_token *session)
 }
 RECORD_TYPE(token_record, struct account_token, const uint8_t id[ACCOUNT_KEY_BYTES]);
 
-/* An item of an owner's list. */
+/* An entry of token_list_record. */
 struct account_owned {
     uint8_t kind;
     uint8_t id[ACCOUNT_KEY_BYTES];
@@ -248,7 +256,7 @@ struct account_owned {
 /* The owner's tokens, oldest first. */
 RECORD_TYPE(token_list_record, struct bytes, const uint8_t subject[ACCOUNT_KEY_BYTES]);
 
-/* The key of the keyed hashes. */
+/* The secret key for the `keyed_hash` of the next two records. */
 RECORD_TYPE(hash_key_record, struct bytes, void);
 /* The account of this issuer and sub is erased. */
 RECORD_TYPE(erased_identity_record, struct bytes, const uint8_t keyed_hash[ACCOUNT_HASH_BYTES]);
@@ -257,7 +265,7 @@ RECORD_TYPE(imported_user_record, struct bytes, const uint8_t keyed_hash[ACCOUNT
 
 /* ---- keys ---- */
 
-/* What stands for a subject in keys. */
+/* Computes the *subject key*, the fixed-size hash that identifies a subject in record keys. */
 void account_subject_key(struct bytes subject, uint8_t out[ACCOUNT_KEY_BYTES]);
 
 /* Addresses are equal regardless of the case of ASCII letters. Unicode's case mappings would make
@@ -321,20 +329,21 @@ enum account_option {
     ACCOUNT_WITH_EXISTING = 1 << 7, /* user_id is an account, which the source then stands for */
     ACCOUNT_WITH_GUEST = 1 << 8,
     ACCOUNT_WITH_MAIL = 1 << 9,
-    /* Of ACCOUNT_ENROL, from format 12 on: `email` can only refuse a newcomer, and is not stored.
-     */
+    /* Of ACCOUNT_ENROL, from format 12 on: `email` is not stored, and serves only to refuse a new
+     * account. */
     ACCOUNT_WITH_UNVERIFIED_EMAIL = 1 << 20,
     ACCOUNT_WITH_LOGOUT = 1 << 24, /* the token's invites and scheduled messages stay */
 };
 
-/* Apply knows no configuration, so a change brings what it needs of it. */
+/* A change to an account. Apply must not depend on a node's configuration, so the change carries
+ * the settings that it needs. */
 struct account_change {
     uint64_t operation;
     uint64_t options;
     struct bytes actor;
     struct bytes user_id;
     struct bytes name;
-    struct bytes folded; /* of a display name; by the proposer, since Unicode's tables change */
+    struct bytes folded; /* the proposer folds the name, since Unicode's tables change */
     struct bytes roles;
     struct bytes admin_roles; /* those with the permission `users` */
     struct bytes reserved;    /* ids that the configuration has, as a list */

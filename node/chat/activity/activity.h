@@ -1,5 +1,6 @@
-/* The day on which each person was last active, and each token last used. The nodes report it
- * (dispatch/login/active_people.h). A day is the time at which it begins, in UTC. */
+/* Records the day on which each person was last active, and each token last used. Every node
+ * reports its own callers in batches (dispatch/login/active_people.h). A day is stored as the time
+ * at which it begins, in UTC. */
 #ifndef RAFTOGRAM_CHAT_ACTIVITY_H
 #define RAFTOGRAM_CHAT_ACTIVITY_H
 
@@ -24,7 +25,8 @@ static inline bool activity_is_kept_for(const struct account *account)
     return (account->flags & (ACCOUNT_IS_BOT | ACCOUNT_IS_ERASED)) == 0;
 }
 
-/* A stored day in the future is from a clock that has since been corrected. */
+/* True if a reported day replaces the stored one. A stored day in the future is always replaced: it
+ * came from a clock that has since been corrected. */
 static inline bool activity_replaces(uint64_t day_ms, uint64_t stored_ms, uint64_t today_ms)
 {
     return day_ms > stored_ms || stored_ms > today_ms;
@@ -37,7 +39,7 @@ void activity_report_add(struct buf *report, struct bytes user_id, uint64_t day_
 size_t activity_report_count(struct bytes report);
 /* A token's name is "#" and its id in hexadecimal. */
 void activity_name_token(const uint8_t id[ACCOUNT_KEY_BYTES], char out[ACCOUNT_ID_BYTES_MAX + 1]);
-/* `name` is terminated. Returns false if it is not a token's. */
+/* Parses such a name, which must be followed by a 0 byte. Returns false if it is not a token's. */
 bool activity_read_token(struct bytes name, uint8_t out[ACCOUNT_KEY_BYTES]);
 void activity_append_command(struct bytes report, struct buf *out);
 

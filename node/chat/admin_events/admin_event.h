@@ -1,13 +1,13 @@
-/* Admin events: who has changed roles, accounts, groups and channels. A command carries its event
- * as an option, and apply stores it in the same entry if the command succeeds.
+/* Admin events are the replicated record of who has changed roles, accounts, groups and channels.
  *
- * Neither a change nor its event exists without the other. A method's row names the event with its
- * `event` function, and only the leader adds the option (dispatch/access/events.h). A job's command
- * with an event must be refused if it finds nothing to do. Where only apply can tell whether
- * anything changes, it adds the event itself.
+ * A command carries its event as an option, and apply stores the event if the command succeeds.
+ * They share a log entry, so neither exists without the other. A method's row names the event with
+ * its `event` function, and only the leader adds the option (dispatch/access/events.h). A job's
+ * command with an event must be refused if it finds nothing to do, or it would record a change that
+ * did not happen. Where only apply can tell whether anything changes, it adds the event itself.
  *
- * An event's `order` is the sum of all lists' sequences. Unlike a log index, that keeps rising
- * after a restore. */
+ * Events are kept in several lists. An event's `order` is the sum of all lists' sequences. Unlike a
+ * log index, that keeps rising after a restore. */
 #ifndef RAFTOGRAM_CHAT_ADMIN_EVENT_H
 #define RAFTOGRAM_CHAT_ADMIN_EVENT_H
 
@@ -15,18 +15,19 @@
 #include "chat/records/record.h"
 
 #define ADMIN_EVENTS_MAX 10000  /* of each list but EVENTS_OF_PEOPLE */
-#define ADMIN_EVENTS_SHARE 1000 /* of a full list of members; who holds more loses theirs first */
+#define ADMIN_EVENTS_SHARE 1000 /* of a full EVENTS_OF_MEMBERS; any excess is evicted first */
 #define ADMIN_EVENT_METHOD_BYTES_MAX 64
 
 #define ADMIN_EVENT_DETAIL_BYTES_MAX 4096
-/* Of one person and method in EVENTS_OF_PEOPLE: the first are listed singly for at least a year,
- * and so are the latest. Among the others, identical events merge. */
+/* Limits for each person and method in EVENTS_OF_PEOPLE. The first events are listed one by one for
+ * at least a year, and so are the latest. Among the others, identical events merge. */
 #define ADMIN_EVENTS_FIRST_MAX 1000
 #define ADMIN_EVENTS_FIRST_MS (365ull * 24 * 60 * 60 * 1000)
 #define ADMIN_EVENTS_LATEST_MAX 200
 
-/* An event evicts only from its own list. A command names one of the first two, by its caller. From
- * format 12 on, apply moves some events to the others. */
+/* A new event evicts only from its own list, so a flood of one sort cannot push out the others. A
+ * command names one of the first two lists, depending on its caller. From format 12 on, apply moves
+ * some events to the other two. */
 enum admin_event_list {
     EVENTS_OF_MEMBERS,
     EVENTS_OF_ADMINS,
@@ -48,7 +49,8 @@ struct admin_event {
     uint64_t may_repeat;
     /* The server acts for actor_id. The event counts toward their share, but names no actor. */
     uint64_t is_indirect;
-    /* Format 12: it only names the call. Apply decides whether that is an event, and about what. */
+    /* From format 12 on: the option only names the call. Apply decides whether there is an event,
+     * and what its target is. */
     uint64_t is_conditional;
     /* Only in apply: */
     uint64_t position; /* among the events of one command, which all go to one list */
@@ -96,7 +98,7 @@ struct chat;
  * writes a record. */
 void apply_withdraw_admin_event(struct chat *chat, const struct command *command);
 
-/* For each list, the walk goes on before this sequence; 0: at the newest. */
+/* The position of a walk: in each list it continues before this sequence; 0: at the newest. */
 struct admin_event_cursor {
     uint64_t before[EVENT_LISTS];
 };

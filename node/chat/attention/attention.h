@@ -1,9 +1,12 @@
-/* What readers follow, as the store holds it. A reader is a digest of the id, as in a read mark,
- * and a life stands for a channel (messages/records.h). Keys with a time sort the newest first.
+/* The records behind the inbox, threads, joined channels, notification settings and pins.
  *
- * A mention or a reply is written into each reader's inbox. What concerns any number of readers is
- * written once, and merged as they read (inbox.h). A message's *recipients* list whom it concerns,
- * so an edit, a deletion or a trim finds it in every index. */
+ * A mention or a reply is written into the inbox of each reader whom it concerns. What may concern
+ * any number of readers, such as a mention of everyone, is written once and merged into an inbox
+ * when that is read (inbox.h). A message's *recipients* record lists whom it concerns, so that an
+ * edit, a deletion or a trim can find it in every index.
+ *
+ * In keys, a reader is a digest of the id, as in a read mark, and a channel is its *life*, the log
+ * index that created it (messages/records.h). Keys with a time sort the newest first. */
 #ifndef RAFTOGRAM_CHAT_ATTENTION_H
 #define RAFTOGRAM_CHAT_ATTENTION_H
 
@@ -13,15 +16,15 @@
 
 #define ATTENTION_PINS_MAX 100
 #define ATTENTION_DEFAULTS_MAX 100
-/* Followers of a thread into whose inbox each reply is written. For later ones the thread is
- * *crowded*: their inbox reads its index. */
+/* Each reply is written into the inboxes of at most this many followers. For further followers the
+ * thread is *crowded*: their inbox reads the thread's own index instead. */
 #define ATTENTION_PUSHED_MAX 50
-#define ATTENTION_CROWDED_MAX 200 /* the latest that an inbox reads, for each cause */
+#define ATTENTION_CROWDED_MAX 200 /* the latest crowded threads that an inbox reads, per cause */
 #define ATTENTION_ITEMS_MAX 16384 /* that one command adds to inboxes, or removes */
 #define ATTENTION_RECIPIENTS_MAX \
     (MESSAGE_MENTIONS_MAX + MESSAGE_GROUP_MEMBERS_MAX + ATTENTION_PUSHED_MAX + 1)
-#define ATTENTION_FOLLOWS_MAX 1000 /* the latest of a reader that are listed, for each cause */
-#define ATTENTION_UNREAD_MAX 100   /* so many unread items are counted */
+#define ATTENTION_FOLLOWS_MAX 1000 /* a reader's latest follows that are listed, per cause */
+#define ATTENTION_UNREAD_MAX 100   /* counting unread items stops here */
 #define ATTENTION_INDEXED_ID_BYTES 64
 
 /* Of a COMMAND_ATTEND. Its author_id is the reader, or who pins. The numbers are stored. */
@@ -37,7 +40,8 @@ enum attention_operation {
 };
 enum attention_notify { ATTENTION_MENTIONS = 0, ATTENTION_ALL = 1, ATTENTION_NONE = 2 };
 #define ATTENTION_HIDES 4
-/* So many edits, deletions and reactions also bring a hidden channel back. */
+/* A hidden direct channel reappears with a new message, or after this many edits, deletions and
+ * reactions. */
 #define ATTENTION_HIDDEN_MESSAGES_MAX 50
 
 struct reader_key {
@@ -59,11 +63,11 @@ struct inbox_position {
 
 enum join_state { JOIN_NEVER, JOIN_CURRENT, JOIN_ENDED };
 
-/* One reader in one channel. */
+/* A reader's join state and notification settings in one channel. */
 struct channel_settings {
     uint64_t state; /* of a public channel */
     uint64_t notify;
-    uint64_t floor;        /* mentions of everyone up to it are from before the joining */
+    uint64_t floor;        /* mentions of everyone up to this sequence predate the join */
     uint64_t hidden_until; /* a direct channel is hidden until it has a message from this one on */
     struct bytes stored_id;
     struct bytes reader_id; /* while the reader is in the index of joined readers */
@@ -72,13 +76,14 @@ RECORD_TYPE(channel_settings_record, struct channel_settings, uint64_t life,
             const struct reader_key *reader);
 /* The reader's `notify` is ATTENTION_ALL. */
 RECORD_TYPE(notify_all_record, struct bytes, uint64_t life, const struct reader_key *reader);
-/* A public one. The key has only the start of a long id. */
+/* A public channel that the reader has joined. The key has only the start of a long id. */
 RECORD_TYPE(joined_channel_record, struct bytes, const struct reader_key *reader,
             struct bytes channel_id, uint64_t life);
-/* The reader's id, from COMMAND_UPKEEP_FORMAT on. The key has only the start of a long one. */
+/* The index of a channel's joined readers, from COMMAND_UPKEEP_FORMAT on. The value is the reader's
+ * id; the key has only the start of a long one. */
 RECORD_TYPE(joined_reader_record, struct bytes, uint64_t life, struct bytes reader_id,
             const struct reader_key *reader);
-/* Their ids, as a list. */
+/* The ids of the default channels, as a list (account.h). */
 RECORD_TYPE(default_channels_record, struct bytes, void);
 RECORD_TYPE(erased_reader_record, struct bytes, const struct reader_key *reader);
 
@@ -110,41 +115,41 @@ struct recipients {
 RECORD_TYPE(recipients_record, struct recipients, uint64_t life, uint64_t sequence);
 RECORD_TYPE(inbox_item_record, struct bytes, const struct reader_key *reader, uint64_t time_ms,
             uint64_t life, uint64_t sequence);
-/* The same while it is unread. `root` is 0 unless it is thread-only. */
+/* Exists while that inbox item is unread. `root` is 0 unless the message is thread-only. */
 RECORD_TYPE(unread_item_record, struct bytes, const struct reader_key *reader, uint64_t life,
             uint64_t root, uint64_t time_ms, uint64_t sequence);
 RECORD_TYPE(everyone_mention_record, struct bytes, uint64_t life, uint64_t time_ms,
             uint64_t sequence);
-/* The same in a thread-only reply. */
+/* A mention of everyone in a thread-only reply. */
 RECORD_TYPE(thread_mention_record, struct bytes, uint64_t life, uint64_t time_ms,
             uint64_t sequence);
 /* Returns 0 if the reader is not listed. */
 unsigned recipient_causes(const struct recipients *recipients, const struct reader_key *reader);
 
 struct thread {
-    uint64_t holders; /* its root and replies that are not trimmed; 0: there is no such thread */
+    uint64_t holders; /* counts its untrimmed root and replies; 0: there is no such thread */
     uint64_t reply_count;
     uint64_t is_crowded;
-    struct bytes pushed; /* struct reader_key */
+    struct bytes pushed; /* a struct reader_key for each follower whose inbox gets the replies */
 };
 RECORD_TYPE(thread_record, struct thread, uint64_t life, uint64_t root);
-/* The root is not trimmed. */
+/* Exists until the thread's root is trimmed. */
 RECORD_TYPE(thread_root_record, struct bytes, uint64_t life, uint64_t root);
-/* Also for a deleted reply. */
+/* A thread's replies by sequence, including deleted ones. */
 RECORD_TYPE(reply_index_record, struct bytes, uint64_t life, uint64_t root, uint64_t sequence);
 
 struct thread_reply {
     uint64_t flags; /* RECIPIENTS_THREAD_ONLY, RECIPIENTS_IMPORTED */
     struct bytes author_id;
 };
-/* Unless it is deleted. */
+/* A thread's replies by time, without deleted ones. */
 RECORD_TYPE(thread_reply_record, struct thread_reply, uint64_t life, uint64_t root,
             uint64_t time_ms, uint64_t sequence);
 
 enum follower_state { FOLLOWER_UNDECIDED, FOLLOWER_FOLLOWING, FOLLOWER_DECLINED };
 
-/* Others can make a reader follow any number of threads, which must not displace the chosen ones.
- */
+/* Why a reader follows a thread. Each cause has its own limits, because others can make a reader
+ * follow any number of threads, and those must not displace the ones that the reader chose. */
 enum follow_cause {
     FOLLOW_MENTIONED = 1,
     FOLLOW_WROTE = 2,
@@ -153,10 +158,10 @@ enum follow_cause {
 };
 #define FOLLOW_CHOSEN FOLLOW_WROTE /* in keys it also stands for FOLLOW_ASKED */
 
-/* One reader in one thread. */
+/* A reader's follow state and read mark in one thread. */
 struct follower {
     uint64_t state;
-    uint64_t floor; /* replies up to it are from before the following */
+    uint64_t floor; /* replies up to this sequence predate the follow */
     uint64_t mark;
     uint64_t crowded_cause; /* 0: it is not in the reader's crowded threads */
     uint64_t crowded_ms;
@@ -172,7 +177,7 @@ RECORD_TYPE(crowded_thread_record, struct bytes, const struct reader_key *reader
 RECORD_TYPE(follow_record, struct bytes, const struct reader_key *reader, uint64_t cause,
             uint64_t time_ms, uint64_t life, uint64_t root);
 
-/* How far the read marks of older releases have become joins. */
+/* The progress of the job that turns the read marks of older releases into joins. */
 struct join_migration {
     uint64_t is_done;
     struct bytes channel_id;
@@ -184,7 +189,7 @@ struct pin {
     uint64_t sequence;
     struct bytes pinned_by; /* terminated */
 };
-/* The latest first. */
+/* A channel's pins, the latest first. */
 RECORD_TYPE(pin_list_record, struct bytes, uint64_t life);
 void pin_list_add(struct buf *list, const struct pin *pin);
 /* Takes the next one from the front. Returns false at the end. */

@@ -1,8 +1,8 @@
-/* Private channels, their members, and topics, as the store holds them.
+/* The records of private channels and their members, and of any channel's topic, flags and policy.
  *
- * A private channel is stored under its id with PRIVATE_MARK in front. No request can name that,
- * because it is not UTF-8, so code that does not ask about members cannot reach the channel.
- * Subject keys and lists are as in account.h. */
+ * A private channel is stored under its id with PRIVATE_MARK in front: its *stored id*. That is not
+ * UTF-8, so no request can name it, and code that does not check membership cannot find the channel
+ * by accident. Subject keys and lists are as in account.h. */
 #ifndef RAFTOGRAM_CHAT_CONVERSATION_H
 #define RAFTOGRAM_CHAT_CONVERSATION_H
 
@@ -60,9 +60,10 @@ static inline bool conversation_is_key_or_none(struct bytes key)
     return key.size == 0 || key.size == ACCOUNT_KEY_BYTES;
 }
 
-/* The members form a list in the order of their joining. An empty key is nobody. A public channel
- * has no such list: member_count is how many have joined, and `owner` and `people` are its creator.
- */
+/* What a channel has besides its messages. The members of a private channel form a linked list in
+ * the order in which they joined, from `oldest` to `newest`. The links are subject keys, and an
+ * empty one means nobody. A public channel has no such list: member_count is how many have joined,
+ * and `owner` and `people` are its creator. */
 struct conversation {
     uint64_t flags;
     struct bytes topic;
@@ -95,13 +96,14 @@ RECORD_TYPE(membership_record, struct bytes, const uint8_t subject[ACCOUNT_KEY_B
 RECORD_TYPE(direct_channel_record, struct bytes, const uint8_t hash[ACCOUNT_HASH_BYTES]);
 /* The subject has been a member, so no account may take its id. */
 RECORD_TYPE(past_member_record, struct bytes, const uint8_t subject[ACCOUNT_KEY_BYTES]);
-/* The log has had a command that writes these records. */
+/* Exists once a command that writes these records has been applied. */
 RECORD_TYPE(conversations_marker_record, struct bytes, void);
 
-/* What stands for the random bytes of an id if its creator has sent a request id. */
+/* Derives the random part of a new channel's id from the creator's request id, so that a retry
+ * names the same channel. */
 void conversation_hash_request(struct bytes subject, struct bytes request_id,
                                uint8_t out[PRIVATE_ID_RANDOM_BYTES]);
-/* `id` may be only the start of one; more than PRIVATE_ID_BYTES and one are left out. */
+/* `id` may be a prefix of an id. It is cut off after PRIVATE_ID_BYTES + 1 bytes. */
 struct record_key conversation_key_of_membership(const uint8_t subject[ACCOUNT_KEY_BYTES],
                                                  struct bytes id);
 struct record_key conversation_key_of_direct(struct bytes people);

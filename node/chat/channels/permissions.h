@@ -1,10 +1,11 @@
-/* Decides what a caller may do in a channel, from facts alone. Apply gathers them with
- * apply_access.h, and dispatch with dispatch/access/channel_access.h.
+/* The one place that decides what a caller may do in a channel. It is a pure function of facts
+ * about the two, which apply gathers with apply_access.h, and dispatch with
+ * dispatch/access/channel_access.h.
  *
- * An action that apply uses must keep its results. A new restriction needs a new action, which
- * apply asks for only in a new command format. Keeping guests from an action needs none if the rows
- * of its methods name it. Quotas, apply_writers.h and the checks of a login are not decided
- * here. */
+ * Replaying the log must give the same results, so the rules of an action that apply uses never
+ * change. A new restriction needs a new action, which apply asks for only in a new command format.
+ * The exception is refusing guests, which dispatch does if the rows of the action's methods name
+ * it. Quotas, apply_writers.h and the checks of a login are not decided here. */
 #ifndef RAFTOGRAM_CHAT_PERMISSIONS_H
 #define RAFTOGRAM_CHAT_PERMISSIONS_H
 
@@ -26,12 +27,12 @@ enum channel_grant {
 
 struct caller_facts {
     uint32_t grants;
-    bool is_guest;    /* no command says so: dispatch refuses a guest beforehand */
+    bool is_guest;    /* never set in apply: dispatch refuses a guest beforehand */
     bool is_member;   /* of a private channel */
     bool is_owner;    /* of a private channel; the creator of a public one */
-    bool is_heir;     /* the owner is disabled, and this is the next one */
-    bool is_poster;   /* of its policy */
-    bool names_other; /* as the author, reader or user */
+    bool is_heir;     /* the owner is disabled, and this member is next in line */
+    bool is_poster;   /* the channel's policy lists the caller as a poster */
+    bool names_other; /* it names somebody else as the author, reader or user */
 };
 
 struct channel_facts {
@@ -41,7 +42,7 @@ struct channel_facts {
     bool is_archived;
     bool is_archived_by_manage;
     bool is_trashed;
-    bool is_trashed_by_manage; /* it has no keeper (trash/trash.h) */
+    bool is_trashed_by_manage; /* only `manage` may restore it (trash/trash.h) */
     uint8_t rules;             /* enum policy_rule */
 };
 
@@ -103,8 +104,9 @@ bool channel_is_managed_by_role(const struct channel_facts *channel,
                                 const struct caller_facts *caller);
 /* True for conversations: [manage], which lifts some quotas. */
 bool grants_manage_private(uint32_t grants);
-/* For a command about several channels: the grants that do not depend on a channel's id, and
- * whether those for one id let the caller add members to that public channel. */
+/* For a command about several channels. The first returns the grants that do not depend on a
+ * channel's id. The second tells whether the grants for one id let the caller add members to that
+ * public channel. */
 uint32_t grants_for_private(uint32_t grants);
 bool grants_add_to_public(uint32_t grants);
 
@@ -114,7 +116,7 @@ bool grants_add_to_public(uint32_t grants);
 void channel_facts_read(struct channel_facts *channel, const struct conversation *conversation);
 /* False if the decision depends on nothing of that record, which saves a look-up. */
 bool channel_action_needs_record(enum channel_action action, bool is_private);
-/* Returns what everybody needs for it in a public channel. */
+/* Returns the grants that any caller needs for the action in a public channel. */
 uint32_t channel_action_grants(enum channel_action action);
 /* Returns the enum policy_rule that restricts it, or 0. */
 unsigned channel_action_rule(enum channel_action action);

@@ -1,8 +1,11 @@
-/* Groups of accounts, which can be mentioned. They share the ids of accounts, so a command need not
- * say which mentions are groups, and no follower can be out of date about that.
+/* Groups of accounts, which can be mentioned and can have channels that follow their membership.
+ * The *provider* is the identity provider, which manages groups through SCIM.
  *
- * Apply stores a group's members with the message (store/message.h). Unread counts and a salvage
- * work from messages alone, and so do not depend on later changes of the group. */
+ * Groups and accounts share one namespace of ids. So a command need not say which mentions are
+ * groups, and a follower that lags cannot get that wrong.
+ *
+ * Apply stores a mentioned group's members with the message (store/message.h). Unread counts and a
+ * salvage work from messages alone, so later changes of the group do not affect them. */
 #ifndef RAFTOGRAM_CHAT_GROUP_H
 #define RAFTOGRAM_CHAT_GROUP_H
 
@@ -13,7 +16,8 @@
 #define GROUP_MEMBERS_MAX MESSAGE_GROUP_MEMBERS_MAX
 #define GROUP_MEMBERS_BYTES_MAX ((size_t)GROUP_MEMBERS_MAX * (ACCOUNT_ID_BYTES_MAX + 1))
 #define GROUP_CHANGE_BYTES_MAX (GROUP_MEMBERS_BYTES_MAX + ACCOUNT_NAME_BYTES_MAX + 128)
-/* Of one message's groups together, in which a person counts once for each group. */
+/* The most members that the groups in one message may have together. A person counts once for each
+ * group. */
 #define GROUP_MEMBERSHIPS_MAX 3000
 /* Only the provider can give a group more than GROUP_MEMBERS_MAX. Such a group is *large*. */
 #define GROUP_LARGE_MEMBERS_MAX 10000
@@ -27,7 +31,7 @@
 #ifndef GROUP_TASK_PEOPLE_MAX /* the simulator has smaller bounds */
 #define GROUP_TASK_PEOPLE_MAX 100
 #endif
-/* With so many tasks, a change that needs a further addition is refused. */
+/* Limits the queue of struct group_task. Beyond it additions are refused; removals never are. */
 #define GROUP_TASKS_MAX 100000
 
 /* ---- records (group_records.c) ---- */
@@ -38,16 +42,15 @@ RECORD_TYPE(group_member_record, struct bytes, struct bytes group_id, struct byt
 /* Absent while there is no group. */
 RECORD_TYPE(group_count_record, struct bytes, void);
 
-/* A group has these once the provider has changed it, or it has had channels. It then has no erased
- * members. */
+/* Exists once the provider has changed the group, or it has had channels. Such a group has no
+ * erased members. */
 struct group_details {
     uint64_t member_count;
     uint64_t is_provisioned;
     struct bytes external_id;
     uint64_t created_ms; /* these two: by the provider */
     uint64_t modified_ms;
-    struct bytes
-        full_name; /* from format 14 on: the provider's, if the group's is only its start */
+    struct bytes full_name; /* from format 14 on: the provider's, if it was cut */
 };
 RECORD_TYPE(group_details_record, struct group_details, struct bytes group_id);
 
@@ -56,19 +59,21 @@ struct bytes group_cut_name(struct bytes full_name);
 /* Returns the name as the provider knows it, unless an admin has renamed the group since. */
 struct bytes group_full_name(struct bytes name, const struct group_details *details);
 
-/* A numbered list (account.h) of lives and stored ids. A channel that has since been deleted, or
- * has got another id, no longer counts. */
+/* The group's channels: a numbered list (account.h) of lives and stored ids. An entry is ignored if
+ * its channel has since been deleted or has got another id. */
 RECORD_TYPE(group_channels_record, struct bytes, struct bytes group_id);
 
-/* A channel that was made private has kept its life, but not its id. */
+/* True if the list has the channel. Both parts must match, because a channel that is made private
+ * keeps its life but changes its id. */
 bool groups_has_channel(struct bytes channels, uint64_t life, struct bytes stored_id);
 void groups_append_channel(struct buf *channels, uint64_t life, struct bytes stored_id);
 
 /* The numbers are stored. Removals come first. */
 enum group_task_kind { GROUP_TASK_REMOVE = 1, GROUP_TASK_ADD = 2 };
 
-/* People who have entered or left a group, and the channels that have yet to follow. Each step
- * checks the groups as they are by then, so the order of the tasks does not matter. */
+/* Queued work for the leader: people who have entered or left a group, and the channels that they
+ * are still to be added to or removed from. Each step checks the groups as they are by then, so the
+ * order of the tasks does not matter. */
 struct group_task {
     struct bytes group_id;
     struct bytes actor_id;
@@ -78,8 +83,9 @@ struct group_task {
 RECORD_TYPE(group_task_record, struct group_task, uint64_t kind, uint64_t sequence);
 RECORD_TYPE(group_task_count_record, struct bytes, void);
 
-/* From format 14 on, a group takes a private channel only from those who have a grant. It stays
- * after such a removal, with the position from which the person could read. */
+/* A grant records that a group has added the person to a private channel. From format 14 on, a
+ * group removes only members who have one. The grant outlives that removal, so that a person who is
+ * added again regains the history that they could read. */
 struct group_grant {
     uint64_t floor; /* these two: as in struct channel_member, after a removal */
     uint64_t bytes_before;
@@ -125,8 +131,8 @@ bool groups_take_least(struct bytes *a, struct bytes *b, struct bytes *out, int 
 enum group_channels_operation {
     /* Its result is as that of a GROUP_SET. If a channel is refused, the items are its id. */
     GROUP_CHANNELS_SET = 1,
-    /* The leader's own: does one channel of the first task. For a removal, `channel_ids` must have
-     * that channel, so that the leader knows which later sends may fail. */
+    /* Proposed by the leader: carries out the first task for one channel. For a removal,
+     * `channel_ids` must name that channel, so that the leader knows which later sends may fail. */
     GROUP_CHANNELS_STEP = 2,
 };
 

@@ -1,13 +1,14 @@
-/* The channels of guests, as the store holds them. The account says who is a guest.
+/* The records of which channels each guest may use. A flag of the account says who is a guest.
  *
- * A guest's *membership* of a public channel is their only access to it: a join gives none, because
- * anybody with `send_as` can cause one. In a private channel the members decide as for anybody, and
- * the membership only marks the channel as one with guests. A person may be in any number of
- * private channels, so the leader has those *marked* in steps after the account has changed. That
- * also passes on those that a guest owns.
+ * A guest has access to a public channel only through a *membership*. A join gives none, because
+ * anybody with `send_as` can cause one. In a private channel the list of members decides, as for
+ * anybody, and the membership only *marks* the channel as one with guests. A person may be in any
+ * number of private channels, so the leader marks them in steps after the account has changed.
+ * Those steps also give a new owner to each channel that the guest owns.
  *
  * Deleting a channel or making it private ends its memberships in the same command. That is why a
- * guest's principal can hold ids (auth/guest.h), and why a channel's guests are limited. */
+ * guest's principal can hold channel ids (auth/guest.h), and why the number of a channel's guests
+ * is limited. */
 #ifndef RAFTOGRAM_CHAT_GUEST_H
 #define RAFTOGRAM_CHAT_GUEST_H
 
@@ -18,16 +19,16 @@
 
 struct chat;
 
-/* The user id. */
+/* A channel's guests. The value is the user id. */
 RECORD_TYPE(guest_member_record, struct bytes, uint64_t life,
             const uint8_t subject[ACCOUNT_KEY_BYTES]);
-/* The id of a public channel. */
+/* A guest's public channels. The value is the channel's id. */
 RECORD_TYPE(guest_channel_record, struct bytes, const uint8_t subject[ACCOUNT_KEY_BYTES],
             uint64_t life);
 /* These count the two above. A channel with a count has CONVERSATION_HAS_GUESTS. */
 RECORD_TYPE(guest_member_count_record, struct bytes, uint64_t life);
 RECORD_TYPE(guest_channel_count_record, struct bytes, const uint8_t subject[ACCOUNT_KEY_BYTES]);
-/* An enabled guest has this end date. */
+/* An index of enabled guests by the time at which their access ends. */
 RECORD_TYPE(guest_end_record, struct bytes, uint64_t until_ms, struct bytes user_id);
 
 struct guest_marking {

@@ -1,17 +1,19 @@
-/* Legal holds, as the log and the store have them.
+/* A legal hold keeps messages and files from being destroyed. These are its records and commands.
  *
- * A hold *covers* the channels that it names, and its people's conversations (participation.h).
- * Each of those has a *trace* of the person. Apply writes one when they come, go or write, and the
- * leader's *search* (search.h) finds the conversations from before the hold. Until that is
- * complete, every channel is covered. Format 13 had a *backfill* of present memberships instead.
+ * A hold *covers* the channels that it names, and its people's conversations (participation.h). A
+ * *trace* is a record that marks a channel as a held person's conversation. Apply writes one when
+ * the person joins, leaves or writes, and the leader's *search* (search.h) finds the conversations
+ * from before the hold. Until the search is complete, every channel is covered. Format 13 uses a
+ * *backfill* of current memberships in place of the search.
  *
- * What a hold has stopped is *preserved* or *deferred*. Whenever coverage may have shrunk, the
- * leader's *sweep* looks at all of that again. Messages that retention trims are not copied: they
- * are *kept* in place (store.h), until the job `retention` finds their channel uncovered.
+ * Under a hold, a deleted message is *preserved* as a copy and then erased as usual, so reads need
+ * not know of holds. Discarding a covered file is *deferred*, and so is the covered part of an
+ * account's erasure. Messages that retention trims are not copied: they are *kept* in place
+ * (store.h) until the job `retention` finds their channel uncovered. Whenever coverage may have
+ * shrunk, the leader's *sweep* revisits what is preserved or deferred.
  *
- * Data is destroyed only by commands, so every check is in apply (apply_coverage.h). A deleted
- * message is copied and then erased as always, so no read knows of holds. Apply checks each item of
- * a sweep again, so a new hold wins over a sweep that is under way. */
+ * Only commands destroy data, so every check is in apply (apply_coverage.h). Apply checks each item
+ * of a sweep again, so a new hold wins over a sweep that is under way. */
 #ifndef RAFTOGRAM_CHAT_HOLD_H
 #define RAFTOGRAM_CHAT_HOLD_H
 
@@ -28,8 +30,8 @@
 #define HOLD_BACKFILL_TRACES 4096 /* of a HOLD_SET; a HOLD_BACKFILL takes an eighth */
 #define HOLD_SWEPT_MAX 64         /* records of one HOLD_SWEEP */
 #endif
-/* The copies of deleted messages that one command may make. Beyond it the deletion is refused. It
- * is enough for a message with all its edits, at the default of limits.max_payload_bytes. */
+/* The most that one command may copy of deleted messages; a larger deletion is refused. It is
+ * enough for a message with all its edits, at the default of limits.max_payload_bytes. */
 #define HOLD_PRESERVED_BYTES_MAX (80u << 20)
 
 /* ---- records ---- */
@@ -41,23 +43,25 @@ struct hold {
     struct bytes channels; /* each a life as a u64, the id that clients knew, and a 0 byte */
 };
 RECORD_TYPE(hold_record, struct hold, struct bytes hold_id);
-/* Stands for every channel, in the substitute for a hold that damage has taken. */
+/* Stands for every channel. It is used in the substitute for a hold that was lost to damage. */
 #define HOLD_EVERY_LIFE UINT64_C(0)
-/* `channels` is that of a struct hold. */
+/* True if `channels`, the field of a struct hold, has this life. */
 bool hold_list_has_life(struct bytes channels, uint64_t wanted);
 
 /* How many holds name the channel, as a byte. */
 RECORD_TYPE(hold_channel_record, struct bytes, uint64_t life);
 /* The person's `since` of each hold: big-endian, ascending. */
 RECORD_TYPE(hold_person_record, struct bytes, const struct reader_key *reader);
-/* A log index, as a u64. It counts while it is not below the person's first `since`. */
+/* A trace. The value is the log index that wrote it, as a u64. It is valid unless that is below the
+ * person's first `since`. */
 RECORD_TYPE(hold_trace_record, struct bytes, uint64_t life, const struct reader_key *reader);
 
 struct hold_backfill {
     struct bytes key; /* of the last join or membership that has its trace; empty: none has */
 };
 RECORD_TYPE(hold_backfill_record, struct hold_backfill, struct bytes user_id);
-/* The hold is not complete. The value is the log index that last added people, as a u64. */
+/* Exists until the hold's search is complete. The value is the log index that last added people, as
+ * a u64. */
 RECORD_TYPE(hold_search_record, struct bytes, struct bytes hold_id);
 /* The log index that has made a sweep necessary, as a u64. */
 RECORD_TYPE(hold_sweep_record, struct bytes, void);
@@ -66,9 +70,11 @@ RECORD_TYPE(hold_sweep_record, struct bytes, void);
 RECORD_TYPE(preserved_message_record, struct bytes, uint64_t life, uint64_t sequence);
 /* The log (streams/stream.h) of a streamed answer that has ended, with the texts it replaced. */
 RECORD_TYPE(preserved_stream_record, struct bytes, uint64_t life, uint64_t sequence);
-/* The file is to be discarded. It is FILE_PRESERVED if its message is deleted or trimmed. */
+/* A file to discard once no hold covers it. It is FILE_PRESERVED if its message is deleted or
+ * trimmed. */
 RECORD_TYPE(deferred_file_record, struct bytes, uint64_t life, const uint8_t id[FILE_ID_BYTES]);
-/* The erasure is to be done again: "1", or "2" with the messages. */
+/* An erasure that a hold has held up, and that must be repeated: "1", or "2" if it includes the
+ * messages. */
 RECORD_TYPE(deferred_erasure_record, struct bytes, struct bytes user_id);
 
 /* ---- commands ---- */

@@ -1,6 +1,7 @@
-/* Decides whether a conversation is a person's, for holds and for exports. It is if the store shows
- * that they are or were a member of it or joined to it, or have written, edited or reacted there.
- * Deleted messages count, and so do those that a hold keeps, and the traces that it has found.
+/* Decides whether a person has taken part in a channel, which makes it their *conversation* for
+ * legal holds and exports. They have if the store shows that they are or were a member or joined,
+ * or have written, edited or reacted there. Deleted messages count, and so do the messages that a
+ * hold keeps and the traces that it has found (hold.h).
  *
  * Any thread. Errors: ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
 #ifndef RAFTOGRAM_CHAT_HOLDS_PARTICIPATION_H
@@ -31,7 +32,7 @@ static inline size_t participants_count(const struct participants *people)
 bool participants_add(struct participants *people, struct bytes user_id);
 bool participants_has(const struct participants *people, const struct reader_key *reader);
 
-/* Where the scan of one channel goes on. Zeroed: at the beginning. */
+/* The position of a scan in one channel. Zeroed: at the beginning. */
 struct participation_scan {
     size_t source;           /* the type of record that it reads; messages come last */
     struct record_key after; /* among those records */
@@ -41,8 +42,8 @@ struct participation_scan {
 };
 
 #define PARTICIPATION_FIND_COST (WALK_STEP_BUDGET / COVERAGE_TRACES_MAX + 1)
-/* Reads on until the budget is used up. For each person whose conversation the channel turns out to
- * be, it appends a trace to `traces`, as in struct coverage_change. */
+/* Continues the scan until the budget is used up. For each person who turns out to have taken part,
+ * it appends a trace to `traces`, as in struct coverage_change. */
 [[nodiscard]] int participation_scan(struct chat *chat, struct participants *people,
                                      const struct channel_info *channel,
                                      struct participation_scan *scan, size_t *budget,

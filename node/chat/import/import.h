@@ -1,8 +1,11 @@
-/* Imports, as the log and the store hold them. A source is the SHA-256 of a source key.
+/* The commands and records that import another chat system's channels and messages. An import may
+ * be repeated, so the cluster must recognize what it already has. The importer names each thing by
+ * a *source key*, and a *source* is the SHA-256 of that key.
  *
- * A message or a reaction needs no record: its client id says where it is from (store/message.h).
- * That id is a hash of its key behind the byte 0xff, which is not UTF-8, so no sender can choose
- * it. A reaction's is made of its message's, its author and its emoji, and outlives a DELETE. */
+ * An imported message or reaction needs no record, because its client id identifies it
+ * (store/message.h). A message's id is the byte 0xff and a hash of its key. That is not UTF-8, so
+ * no sender can choose it. A reaction's id is derived from its message's id, its author and its
+ * emoji, and outlives a DELETE. */
 #ifndef RAFTOGRAM_CHAT_IMPORT_H
 #define RAFTOGRAM_CHAT_IMPORT_H
 
@@ -59,7 +62,8 @@ struct import_state {
     uint64_t entry_count;   /* messages and reactions that were imported since */
 };
 RECORD_TYPE(import_state_record, struct import_state, uint64_t life);
-/* Of a private channel. Its messages do not show this, because a late one gets another time. */
+/* How far the import of a private channel has come. Its messages do not show this, because one that
+ * is imported late gets another time. */
 struct import_progress {
     uint64_t newest_ms; /* the source's time of the newest imported message */
 };
@@ -81,8 +85,8 @@ struct bytes import_stored_id(struct bytes channel_id, struct private_id *memory
 
 /* The numbers are stored, and are those of proto/. */
 enum import_kind { IMPORT_PUBLIC, IMPORT_PRIVATE, IMPORT_DIRECT };
-/* In place of a kind, from COMMAND_SAFE_FORMAT on: the members leave the source's private channel.
- */
+/* In place of a kind, from COMMAND_SAFE_FORMAT on: removes `members` from the source's private
+ * channel. */
 #define IMPORT_REMOVAL 3
 
 struct import_channel {
@@ -99,7 +103,8 @@ void import_channel_encode(const struct import_channel *change, struct buf *out)
 /* Also checks the fields. Errors: ERR_CORRUPT. */
 [[nodiscard]] int import_channel_decode(struct bytes data, struct import_channel *out);
 
-/* Why an import skips a channel. The numbers are hashed. */
+/* Why an import skips a channel. The numbers are part of the result's hash, so they never
+ * change. */
 enum import_skip {
     IMPORT_SKIPS_NOTHING,
     IMPORT_SKIPS_DELETED,
@@ -107,7 +112,7 @@ enum import_skip {
     IMPORT_SKIPS_MADE_PRIVATE
 };
 
-/* The items of its result. The result's sequence counts the refused members. */
+/* The `items` of the command's result. The result's sequence counts the refused members. */
 struct import_channel_result {
     uint8_t kind;
     uint8_t skip; /* enum import_skip */
@@ -147,7 +152,7 @@ bool import_batch_is_valid(struct bytes batch);
 /* Estimates how many rows of the store the batch adds. */
 size_t import_batch_rows(struct bytes batch);
 
-/* The items of its result: one for each message. */
+/* The `items` of the command's result: one for each message. */
 struct import_result {
     uint8_t outcome;
     uint8_t is_orphan;

@@ -1,12 +1,14 @@
-/* The move of a public channel to a private id.
+/* Makes a public channel private by *moving* it to a private id.
  *
  * The channel keeps its number and life, so its messages and records stay as they are. Its former
  * id gets a *tombstone*: a deleted channel without messages, whose name is the new id and whose
- * created_index is the life. That keeps the id reserved, and resolves it in stored records.
- * After the channel's deletion, a holder of `manage` can turn the tombstone into a new channel.
+ * created_index is the life. The tombstone reserves the former id, and leads from stored records
+ * that still have it to the channel. Once the channel is deleted, a holder of `manage` can turn the
+ * tombstone into a new channel.
  *
- * Code that knows nothing of moves finds a deleted channel, and so fails closed. Whatever removes
- * the data of a missing channel by a recorded id must use chat_find_recorded_channel(). */
+ * Code that knows nothing of moves finds a deleted channel, and so fails closed. But code that
+ * removes the data of a missing channel by a recorded id would destroy live data, so it must use
+ * chat_find_recorded_channel(). */
 #ifndef RAFTOGRAM_CHAT_MOVE_H
 #define RAFTOGRAM_CHAT_MOVE_H
 
@@ -20,14 +22,15 @@
 #define MOVE_STEP_RECORDS 256 /* that one command of a cleanup looks at or changes */
 #endif
 
-/* Other deleted channels have no name. */
+/* A tombstone is the only deleted channel that has a name. */
 static inline bool move_is_tombstone(const struct store_channel_state *state, struct bytes name)
 {
     return state->is_deleted && name.size == PRIVATE_ID_BYTES;
 }
 
-/* Only a move gives an id another number. So if a record has this row's id and a life below the
- * result, the id was made private since, even if it has been created again. */
+/* Returns the lowest life that a channel with this row's number can have had, or 0. Only a move
+ * gives an id another number. So if a record has this row's id and a lower life, its channel has
+ * been made private, even if the id was created again since. */
 static inline uint64_t move_first_life(uint64_t number, const struct store_channel_state *state)
 {
     return state->created_index != 0 ? number : 0;
@@ -49,7 +52,7 @@ struct move_change {
     uint64_t operation;
     uint64_t options;
     uint64_t claims; /* channels/claims.h */
-    uint64_t life;   /* with MOVE_CHANNEL: that whose joins the members were chosen by; 0: any */
+    uint64_t life;   /* MOVE_CHANNEL: the life for which the members were chosen; 0: any */
     struct bytes channel_id;
     struct bytes private_id;
     struct bytes member_ids; /* a list (account.h), with the caller first */
@@ -61,8 +64,9 @@ void move_change_encode(const struct move_change *change, struct buf *out);
 
 /* ---- records ---- */
 
-/* Any number of people may have joined the channel, follow its threads and have items from it. What
- * those who were left out have is hidden at once, and removed in steps. */
+/* The cleanup after a move. Any number of people who did not become members may have joined the
+ * channel, follow its threads or have inbox items from it. All that is hidden at once, and the
+ * leader removes it in steps. */
 enum move_stage { MOVE_AT_READERS, MOVE_AT_MESSAGES };
 
 struct move_cleanup {

@@ -1,17 +1,17 @@
-/* Erases the edits and reactions of trimmed messages, their *leftovers*. A trim takes constant
- * time, so it cannot do that itself. Readers get a leftover as deleted at once (masks.h), and the
- * leader then has it erased in the store.
+/* Erases *leftovers*: the edits and reactions of messages that were trimmed, whose text would
+ * otherwise outlive them. A trim takes constant time, so it cannot erase them itself. Readers see a
+ * leftover as deleted at once (masks.h), and the leader then has it erased in the store.
  *
- * The records about a trimmed message name its leftovers, and go together with them. Before format
- * 14 those records went alone, so the first command of that format starts a *scan* of all channels.
- */
+ * The records about a trimmed message name its leftovers, and are removed together with them.
+ * Formats before 14 remove only the records, so the first command of format 14 starts a *scan* of
+ * all channels for leftovers that no record names. */
 #ifndef RAFTOGRAM_CHAT_LEFTOVERS_H
 #define RAFTOGRAM_CHAT_LEFTOVERS_H
 
 #include "chat/command.h"
 #include "chat/messages/records.h"
 
-/* What one command erases. It may exceed the bytes by one message. */
+/* Limits on what one command erases. It may exceed the bytes by one message. */
 #define LEFTOVERS_ERASED_MAX 512
 #define LEFTOVERS_BYTES_MAX (8u << 20)
 

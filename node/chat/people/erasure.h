@@ -1,8 +1,8 @@
-/* The erasure of an account, as the log and the store hold it.
+/* Erasure removes a person's data from the cluster. These are its record and its commands.
  *
  * ERASURE_BEGIN empties the account and writes the record. The leader then looks for what else
- * belongs to the person (erasure_walk.h), and proposes its removal in small steps. Apply decides
- * about each item again, so every step may be applied twice. */
+ * belongs to the person (erasure_walk.h), and proposes its removal in small steps. Apply checks
+ * each item again, so a step may be applied twice, and a new leader can continue. */
 #ifndef RAFTOGRAM_CHAT_ERASURE_H
 #define RAFTOGRAM_CHAT_ERASURE_H
 
@@ -14,7 +14,8 @@
 #define ERASURE_STEP_ITEMS 64 /* hooks, files or messages of one command */
 #endif
 #define ERASURE_CHANGE_BYTES_MAX 2048
-/* Among so many of a channel's newest messages, each erased one gets a DELETE for live readers. */
+/* An erased message among this many of a channel's newest also gets a DELETE, so that connected
+ * clients remove it. */
 #define ERASURE_ANNOUNCED_MESSAGES 100
 
 struct erasure {
@@ -26,11 +27,12 @@ struct erasure {
     /* From format 14 on: an earlier round has ended with something that a hold kept. */
     uint64_t has_waited;
 };
-/* Until everything is removed. */
+/* Exists until everything is removed. */
 RECORD_TYPE(erasure_record, struct erasure, struct bytes user_id);
 
-/* True for a message, an edit or a reaction of the person that still has its contents, and for a
- * deletion of theirs with a text. What they have relayed for others is not theirs. */
+/* True if the erasure must erase this: a message, edit or reaction of the person that still has its
+ * contents, or a deletion of theirs that has a text. What they have relayed for others is not
+ * theirs. */
 bool erasure_wants(const struct message *message, struct bytes user_id);
 
 /* The numbers are stored. */

@@ -1,6 +1,7 @@
-/* A channel's policy: who may post, reply, mention everyone and curate. It is stored in the
- * channel's struct conversation, as `rules` and `posters`. So every result with a channel has it,
- * also on a follower that has not applied the entry yet. */
+/* A posting policy restricts who may post, reply, mention everyone and curate in a channel. It is
+ * stored in the channel's struct conversation, as `rules` and `posters`. So every command result
+ * that has the channel has its policy too, even on a follower that has not applied the entry
+ * yet. */
 #ifndef RAFTOGRAM_CHAT_POLICY_H
 #define RAFTOGRAM_CHAT_POLICY_H
 
@@ -19,21 +20,22 @@ enum policy_rule {
     RULES_BY_MANAGE = 1 << 5, /* the creator cannot change them; not in commands */
 };
 
-/* The option `claims` of a command that a policy may restrict. Without it apply cannot tell whether
- * the sender manages a public channel. The numbers are stored.
+/* The option `claims`, on commands that a policy may restrict. Apply does not know the sender's
+ * roles, so this tells it whether the sender manages a public channel. The numbers are stored.
  *
- * Once the cluster has a conversation record, a command has it in every channel. So a node needs to
- * know nothing about the channel, and a new policy changes the order of no client's calls. The
- * leader checks it only where it has applied a policy, so the follower's roles decide about a send
- * that is concurrent with a channel's first one. */
+ * Once the cluster has any conversation record, such commands carry it in every channel. So a node
+ * needs to know nothing about the channel, and a new policy does not reorder any client's calls.
+ * The leader verifies the claims only for channels where it has applied a policy. For a send that
+ * is concurrent with a channel's first policy, the follower's view of the roles therefore
+ * decides. */
 enum sender_claim {
     SENDER_IS_STATED = 1 << 0, /* always set; the guard names the sender */
     SENDER_HAS_MANAGE = 1 << 1,
     SENDER_HAS_CREATE = 1 << 2,
 };
 
-/* Returns whether RULE_POSTING or RULE_REPLYING covers a message. A deletion needs no payload, and
- * one that has it would bring a text to every subscriber. */
+/* Returns whether RULE_POSTING or RULE_REPLYING covers a message. A deletion with a payload counts
+ * as a post, because its text would reach every subscriber. */
 static inline bool policy_is_post(const struct command *message)
 {
     return message->message_kind == MESSAGE_PLAIN ||

@@ -1,5 +1,7 @@
-/* The row that declares a type of record: its key, its value, and what becomes of it. Each feature
- * has its rows in NAME_records.c, and record_types.c lists the features. */
+/* The row that declares a type of record: the layout of its key and value, and what export,
+ * salvage, erasure, restore and the deletion of a channel do with it. Shared code works from these
+ * rows alone. Each feature has its rows in NAME_records.c, and record_types.c lists the
+ * features. */
 #ifndef RAFTOGRAM_CHAT_RECORD_TYPE_H
 #define RAFTOGRAM_CHAT_RECORD_TYPE_H
 
@@ -58,9 +60,9 @@ struct record_value {
     const struct record_field *fields;
     size_t field_count;
     size_t struct_size;
-    size_t optional_count; /* so many of the last fields are left out while all of them are zero */
-    size_t later_count;    /* the same within those, for fields that a later format has added */
-    size_t latest_counts[2];             /* and within those, for each still later format */
+    size_t optional_count;   /* this many last fields are omitted while all of them are zero */
+    size_t later_count;      /* the same within those, for fields that a later format has added */
+    size_t latest_counts[2]; /* and within those, for each still later format */
     bool (*is_valid)(const void *value); /* beyond the sizes of the fields; may be NULL */
     /* Or bytes as they are, whose size is a multiple of `unit`. */
     const char *name;
@@ -115,7 +117,7 @@ enum record_restore {
 struct checker;
 struct record;
 
-/* No policy has a default. */
+/* A row must state each of the on_* policies: none has a default. */
 struct record_type {
     const char *name;
     unsigned format; /* the command format that first wrote one */
@@ -123,7 +125,8 @@ struct record_type {
     struct record_value value;
     enum record_export on_export;
 
-    /* ---- Either it is derived, or it says what its loss means. See checking.h ---- */
+    /* ---- Repair. A type is either derived from other data, or says what its loss means. See
+     * checking.h ---- */
 
     /* Reads the sources, and calls checker_expect() for every record of this type. A source that
      * is derived too must be earlier in the list of types. */
@@ -133,31 +136,34 @@ struct record_type {
     void (*merge)(const struct record_type *type, struct buf *total, struct bytes value);
     /* For the operator: what salvage does without the record, and what to do then. */
     const char *if_lost;
-    /* Optional: requires a substitute for a lost record, of which only the key is left. */
+    /* Optional: tells the checker what must replace a lost record, of which only the key is
+     * left. */
     void (*replace_lost)(struct checker *checker, const struct record *lost);
-    /* Optional: requires what else must hold, such as a count within the value. A repair runs
-     * these in the order of the types, then removes orphans, then derives. */
+    /* Optional: tells the checker what else must hold, such as a count within the value. A repair
+     * runs these in the order of the types, then removes orphans, then derives. */
     void (*reconcile)(struct checker *checker);
 
     /* ---- A *gap* is a range of keys that a damaged backup lacks. Which of them existed is
      * unknown. ---- */
 
-    /* A series of backups stores it twice, because its absence grants something or costs much
-     * else. Its key begins with a tag of two letters. */
+    /* A series of backups stores these records twice, because losing one would grant access or lose
+     * much else. The key must begin with a tag of two letters. */
     bool has_spare;
-    /* Optional: requires what keeps a gap among these records from widening anybody's access. It
-     * runs before every `reconcile`. A type with a single key gets `replace_lost` instead. */
+    /* Optional: tells the checker what must change so that a gap among these records widens
+     * nobody's access. It runs before every `reconcile`. A type with a single key gets
+     * `replace_lost` instead. */
     void (*close_gap)(struct checker *checker);
     const char *if_gap; /* for the operator; NULL: as `if_lost`; empty: nothing to add */
 
-    /* ---- Its end. For POLICY_REMOVED the checker finds the person or the channel in the key, or
-     * else in the value's first field with that meaning, and once the jobs are idle it reports a
-     * record that is left. ---- */
+    /* ---- Removal. For POLICY_REMOVED, the checker reports a record that outlives its person or
+     * channel once the jobs are idle. It finds them in the key, or else in the value's first field
+     * with that meaning. ---- */
 
     struct record_policy on_erasure;
     struct record_policy on_channel_deletion;
     enum record_restore on_restore;
-    /* Optional: true if its owner is gone, though one command removes both. A repair removes it. */
+    /* Optional: true if the record's owner is gone, although one command should have removed both.
+     * A repair removes such a record. */
     bool (*is_orphan)(struct checker *checker, const struct record *record);
     /* Optional: true if a job is to remove it for another reason, such as a trimmed message. */
     bool (*is_stale)(struct checker *checker, const struct record *record);

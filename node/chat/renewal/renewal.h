@@ -1,12 +1,12 @@
-/* Renewing a session.
+/* Renewal keeps a person logged in by replacing their session token with a new one.
  *
  * The tokens of one login share its created_index and created_ms, and end together. Their owner's
  * list has at most three of them: the first, whose id names the login, the previous one and the
  * newest. Only the last two can be valid, and the previous one only until the newest is in use.
  *
- * The caller's token stays valid because the response may be lost. A repeat replaces the earlier
- * successor, also one that a thief holds back. A thief who renews and uses the new token logs the
- * owner out, which shows the theft. */
+ * The caller's token stays valid at first, because the response may be lost. A token has only one
+ * successor: renewing it again replaces the earlier one, even if a thief holds that unused. A thief
+ * who renews and uses the new token logs the owner out, which reveals the theft. */
 #ifndef RAFTOGRAM_CHAT_RENEWAL_H
 #define RAFTOGRAM_CHAT_RENEWAL_H
 
@@ -20,8 +20,8 @@ struct renewal_change {
     struct bytes session; /* the id of the caller's token */
     struct bytes token;   /* the hash of the new one */
     uint64_t ttl_ms;
-    uint64_t max_ms;     /* after the login */
-    uint64_t overlap_ms; /* so long the caller's token goes on working */
+    uint64_t max_ms;     /* the login's longest lifetime, with all renewals */
+    uint64_t overlap_ms; /* how long the caller's token keeps working */
 };
 
 void renewal_change_encode(const struct renewal_change *change, struct buf *out);

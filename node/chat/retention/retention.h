@@ -1,6 +1,6 @@
-/* The organization's retention policy. Like a channel's own limit of age, it is carried out by
- * TRIM_CHANNELS, and goes by log time. Only that command applies it, so a send does not pay for
- * it. */
+/* The organization's retention policy: the maximum age of messages in public, private and direct
+ * channels. Like a channel's own age limit, it is enforced by TRIM_CHANNELS and goes by log time,
+ * so all replicas trim alike. Only that command applies it, so it costs a send nothing. */
 #ifndef RAFTOGRAM_CHAT_RETENTION_H
 #define RAFTOGRAM_CHAT_RETENTION_H
 
@@ -20,7 +20,9 @@ struct retention_ages {
     uint64_t direct_ms;
 };
 
-/* The pending ages count from their time on, though only the next TRIM_CHANNELS *settles* them. */
+/* A longer age takes effect at once. A shorter one destroys messages, so it is *pending* for a
+ * delay. Pending ages count from effective_unix_ms on, although the record changes only when the
+ * next TRIM_CHANNELS *settles* them. */
 struct retention_policy {
     uint64_t public_max_age_ms;
     uint64_t private_max_age_ms;
@@ -33,12 +35,12 @@ struct retention_policy {
 };
 RECORD_TYPE(retention_record, struct retention_policy, void);
 
-/* Follows every reading of the record. Whoever restores a backup in which a policy was pending may
- * be undoing it, and gets the whole delay again. */
+/* Call it after every read of the record. A policy that was pending in a restored backup gets the
+ * full RETENTION_DELAY_MS again, because the restore may be meant to undo it. */
 void retention_restart_delay(struct retention_policy *policy,
                              const uint8_t cluster_id[CLUSTER_ID_BYTES]);
-/* A restored cluster may lack a later hold or a longer limit, so for RETENTION_DELAY_MS it trims
- * nothing. Returns when that ends, or 0 if `now_ms` is not in such a pause. */
+/* A restored cluster trims nothing for RETENTION_DELAY_MS, because its backup may lack a later hold
+ * or a longer limit. Returns when that pause ends, or 0 if `now_ms` is not in one. */
 uint64_t retention_pause_end(const uint8_t cluster_id[CLUSTER_ID_BYTES], int64_t now_ms);
 static inline bool retention_is_pending(const struct retention_policy *policy, int64_t now_ms)
 {

@@ -1,10 +1,11 @@
-/* Scheduled messages and reminders, as the log and the store hold them. The id of one is the index
- * of the entry that scheduled it.
+/* Scheduled messages and reminders, which the leader sends when they are due. The id of each is the
+ * index of the log entry that scheduled it.
  *
- * Scheduling tries the send and rolls it back, which gives its refusal, cost and weight. The entry
- * that sends a message also removes it from the list, so a repeated command finds nothing to do,
- * and a new leader needs no state. Each message records the cluster's id, so a restore holds them
- * all back without a rewrite. */
+ * To schedule a message, apply tries the send and rolls it back. That shows whether it would be
+ * refused, and gives its cost and weight. The entry that later sends the message also removes it
+ * from the list, so a repeated command finds nothing to do, and a new leader needs no state. Each
+ * message records the cluster's id. A restore changes that id, and so holds the messages back
+ * without rewriting them. */
 #ifndef RAFTOGRAM_CHAT_SCHEDULED_H
 #define RAFTOGRAM_CHAT_SCHEDULED_H
 
@@ -35,13 +36,13 @@ struct scheduled {
     struct bytes file_ids;
     struct bytes mentions;         /* one entry (attention/mention_list.h), not yet resolved */
     uint64_t has_given_mentions;   /* they were not read from the text */
-    uint64_t given_user_count;     /* the ids after so many were given as groups */
+    uint64_t given_user_count;     /* how many of the given ids are users; the rest are groups */
     struct bytes about_channel_id; /* as in the extras */
     struct bytes seed;             /* random, for the id of a new direct channel */
     /* Apply sets the rest. */
     uint64_t life;           /* of the channel */
-    struct bytes cluster_id; /* another one than the cluster's: it was restored */
-    uint64_t weight;         /* what sending it costs, in short messages; 0: its time is over */
+    struct bytes cluster_id; /* differs from the cluster's id after a restore */
+    uint64_t weight;         /* the cost of sending it, in short messages; 0: it has failed */
     struct bytes failure;    /* an error's reason */
     /* Since command format 13: the created_index of the token that scheduled it, which a renewal
      * keeps, or SCHEDULED_NO_TOKEN. 0: unknown, and the record ends before. */
@@ -50,7 +51,7 @@ struct scheduled {
 RECORD_TYPE(scheduled_record, struct scheduled, const uint8_t subject[ACCOUNT_KEY_BYTES],
             uint64_t id);
 
-/* It can be large, so only sending and listing read it. */
+/* The content has its own record because it can be large. Only sending and listing read it. */
 struct scheduled_content {
     struct bytes payload;
     struct bytes extras;
@@ -61,7 +62,7 @@ RECORD_TYPE(scheduled_content_record, struct scheduled_content,
 struct scheduled_number {
     uint64_t value;
 };
-/* The index by time of those with a weight, which is its value. */
+/* An index of the messages that are still to be sent, by time. The value is the weight. */
 RECORD_TYPE(scheduled_time_record, struct scheduled_number, uint64_t send_ms,
             const uint8_t subject[ACCOUNT_KEY_BYTES], uint64_t id);
 RECORD_TYPE(scheduled_count_record, struct scheduled_number,
@@ -80,7 +81,8 @@ static inline bool scheduled_is_reminder(const struct scheduled *scheduled)
     return scheduled->channel_id.size == 0;
 }
 
-/* One whose credential is unknown may be of any token that is older. */
+/* True if this token may have scheduled the message. If the credential is unknown, that is any
+ * token that is older than the message. */
 static inline bool scheduled_may_be_of(const struct scheduled *scheduled, uint64_t id,
                                        const struct account_token *token)
 {
@@ -104,8 +106,8 @@ struct scheduled_claims {
 
 /* ---- the value of a COMMAND_SCHEDULED ---- */
 
-/* It removes one of its sender's, adds one, or both. The result's sequence is the new id, and its
- * items are the send_ms (u64). */
+/* Removes one of the sender's scheduled messages, adds one, or does both. The result's sequence is
+ * the new id, and its items are the send_ms (u64). */
 struct scheduled_change {
     uint64_t removed_id;    /* 0: none */
     struct scheduled added; /* without a user_id: none */

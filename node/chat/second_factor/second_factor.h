@@ -1,9 +1,9 @@
 /* The second factor of an account with a password: a TOTP secret and recovery codes.
  *
- * ACCOUNT_HAS_SECOND_FACTOR decides whether a code is needed, so the loss of these records never
- * opens an account. Apply compares the codes, by the leader's time in the command. So using a code,
- * counting a wrong one and blocking are one step of the log, whichever nodes receive the attempts.
- * Commands and records hold only their hashes. */
+ * The account's flag ACCOUNT_HAS_SECOND_FACTOR decides whether a code is needed, so losing these
+ * records never unlocks an account. Apply checks each code, at the leader's time in the command.
+ * Using up a code, counting a wrong one and blocking further attempts are thus one step of the log,
+ * whichever nodes receive the attempts. Commands and records hold only the hashes of codes. */
 #ifndef RAFTOGRAM_CHAT_SECOND_FACTOR_H
 #define RAFTOGRAM_CHAT_SECOND_FACTOR_H
 
@@ -17,7 +17,8 @@
 #define SECOND_FACTOR_INNER_BYTES_MAX ACCOUNT_CHANGE_BYTES_MAX
 #define SECOND_FACTOR_CHANGE_BYTES_MAX (SECOND_FACTOR_INNER_BYTES_MAX + 1024)
 
-/* As for passwords (dispatch/login/attempts.h). Stored commands depend on these. */
+/* The backoff after wrong codes, as for passwords (dispatch/login/attempts.h). The results of
+ * stored commands depend on these values, so they must not change. */
 #define SECOND_FACTOR_FAILURES_FREE 10
 #define SECOND_FACTOR_BLOCK_MIN_MS 1000
 #define SECOND_FACTOR_BLOCK_MAX_MS 900000
@@ -37,7 +38,7 @@ struct second_factor {
     uint64_t failed_ms;
     uint64_t failed_proof;   /* a checksum of the last SECOND_FACTOR_PROVE with a wrong code */
     uint64_t accepted_index; /* the log entry that last had a right code */
-    /* Of the setup, which may be confirmed again: */
+    /* From the setup, so that its confirmation can be repeated: */
     struct bytes session; /* a token's id */
     uint64_t password_index;
     uint64_t expires_ms;
@@ -45,7 +46,7 @@ struct second_factor {
 RECORD_TYPE(second_factor_record, struct second_factor, struct bytes user_id);
 /* Between BeginTotp and ConfirmTotp. */
 RECORD_TYPE(factor_setup_record, struct second_factor, struct bytes user_id);
-/* The hashes of those that are unused. */
+/* The hashes of the unused recovery codes. */
 RECORD_TYPE(recovery_codes_record, struct bytes, struct bytes user_id);
 
 /* Hashes a code or a recovery code as it was typed: case, white space and dashes do not count. */

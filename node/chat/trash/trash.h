@@ -1,11 +1,14 @@
-/* The trash, as the log and the store hold it. A channel is in the trash while its own row says so
- * (store.h). The records say who has put it there, and when.
+/* The trash holds deleted channels for a while, so that they can be restored. A flag in the
+ * channel's own row says that it is in the trash (store.h). The records here say who put it there,
+ * and when.
  *
- * A send has that row in hand, so the trash costs it no look-up. Moving a channel changes a few
- * rows, whatever its size. The ordinary look-ups do not find such a channel, so a new method is
- * safe without knowing of the trash. Code that must go on asks for a *kept* channel, which is any
- * that is not deleted, as with chat_find_kept_channel(). Whatever removes the data of a missing
- * channel must do so. */
+ * A send reads that row anyway, so the trash costs it no look-up. Trashing or restoring a channel
+ * changes a few rows, whatever its size.
+ *
+ * The ordinary look-ups do not find a trashed channel, so a new method is safe without knowing of
+ * the trash. Code that must see it asks for a *kept* channel, meaning any that is not deleted for
+ * good, as with chat_find_kept_channel(). Code that removes the data of missing channels must do
+ * so, or it would destroy that of trashed ones. */
 #ifndef RAFTOGRAM_CHAT_TRASH_H
 #define RAFTOGRAM_CHAT_TRASH_H
 
@@ -51,8 +54,8 @@ struct trashed {
 };
 RECORD_TYPE(trashed_record, struct trashed, uint64_t life);
 
-/* The stored id, under TRASH_ALL and under the channel's keeper. The key has only the start of a
- * long id. */
+/* Lists the trash: each channel is under TRASH_ALL and under its keeper. The value is the stored
+ * id; the key has only the start of a long one. */
 RECORD_TYPE(trash_index_record, struct bytes, const uint8_t keeper[ACCOUNT_KEY_BYTES],
             struct bytes stored_id, uint64_t life);
 #define TRASH_ALL ((const uint8_t[ACCOUNT_KEY_BYTES]){0})
@@ -65,8 +68,9 @@ static inline int64_t trash_delete_ms(const struct trashed *trashed, uint64_t ke
     return has_end ? (int64_t)(trashed->trashed_ms + keep_ms) : 0;
 }
 
-/* The time in the trash starts again when a backup is restored. Each node restores by itself, and
- * the stores must stay equal, so the cluster's id has that time (cluster_id_restored_ms()). */
+/* Restoring a backup restarts the time in the trash. Each node restores by itself and the stores
+ * must stay equal, so the time of the restore comes from the cluster's id
+ * (cluster_id_restored_ms()). */
 static inline void trash_restart_time(struct trashed *trashed, uint64_t restored_ms)
 {
     if (trashed->trashed_ms != 0 && trashed->trashed_ms < restored_ms) {

@@ -1,12 +1,13 @@
-/* Compares principals with the accounts in the state machine. A principal remembers the log index
- * at which it was last found valid, so that it is looked up again only after its subject has
- * changed. A look-up may read the store. Any thread.
+/* Checks that a caller's credential and roles are still valid, against the accounts in the state
+ * machine. A principal (an authenticated caller) remembers the log index at which it was last found
+ * valid, so it is looked up again only after its subject has changed. A look-up may read the store.
+ * Any thread.
  *
- * Each `*out` is the caller's, for principal_drop(). A store that cannot be read is
- * AUTH_NO_MEMORY: the client is not at fault.
+ * The caller releases each `*out` with principal_drop(). A store that cannot be read gives
+ * AUTH_NO_MEMORY, because it is not the client's error.
  *
- * A node authorizes from its own copy of the accounts, which may lag. The result is linearizable
- * all the same, without a round trip for a valid token:
+ * A node authorizes from its own copy of the accounts, which may lag. The result is still
+ * linearizable, without a round trip for a valid token:
  *
  * - A command carries a *guard*: its caller, token and the index at which they were valid. Apply
  *   refuses it if either has lost access since, and dispatch then catches up and decides again.
@@ -25,7 +26,7 @@ bool account_status_is_current(const struct dispatch *dispatch, const struct pri
 /* True if the principal was found valid, but its subject may have changed since. Accepts NULL. */
 bool account_status_is_outdated(const struct dispatch *dispatch, const struct principal *principal);
 
-/* As auth_recheck(), and asks the accounts too. */
+/* As auth_recheck(), but also checks the replicated accounts. */
 enum auth_result account_status_recheck(struct dispatch *dispatch, struct auth_rules *rules,
                                         struct principal *principal, struct principal **out);
 
@@ -33,12 +34,14 @@ enum auth_result account_status_recheck(struct dispatch *dispatch, struct auth_r
 enum auth_result account_status_find_token(struct dispatch *dispatch, struct auth_rules *rules,
                                            const uint8_t digest[AUTH_DIGEST_BYTES],
                                            struct principal **out);
-/* For a password that matched `hash`, which the account must still have. */
+/* Finds the account after its password has matched `hash`. Fails if the password has changed
+ * since. */
 enum auth_result account_status_find_password(struct dispatch *dispatch, struct auth_rules *rules,
                                               struct bytes user_id, struct bytes hash,
                                               struct principal **out);
-/* For what acts on behalf of a subject without its credential: with the current roles of its
- * account, or else with `roles`, a list. The principal does not follow later changes of roles. */
+/* Makes a principal for something that acts on behalf of a subject without its credential, such as
+ * a hook. It has the current roles of the subject's account, or without one the list `roles`. It
+ * does not follow later changes of roles. */
 enum auth_result account_status_find_subject(struct dispatch *dispatch, struct auth_rules *rules,
                                              struct bytes subject, bool has_account,
                                              struct bytes roles, struct principal **out);
@@ -64,9 +67,10 @@ bool account_status_needs_sign_on(const struct auth_rules *rules, const struct a
 /* True if auth.accounts.second_factor demands a factor of the account, and it has none. False if it
  * needs single sign-on, which would remove the factor. */
 bool account_status_needs_factor(const struct auth_rules *rules, const struct account *account);
-/* For the leader: sets is_restricted and needs_sign_on in a zeroed `out`, if its own rules restrict
- * the session or refuse the password behind a forwarded command. It looks them up only after a
- * change of the account. Errors: those of the store. */
+/* For the leader, which applies its own rules to a forwarded command. Sets is_restricted and
+ * needs_sign_on in a zeroed `out` if they restrict the command's session or refuse its password. A
+ * caller that has passed is looked up again only after a change of the account. Errors: those of
+ * the store. */
 [[nodiscard]] int account_status_restrict_guard(struct dispatch *dispatch, struct auth_rules *rules,
                                                 const struct principal *caller,
                                                 const struct command_guard *guard,

@@ -1,10 +1,9 @@
-/* Files, for frontends: the streams UploadFile and DownloadFile.
+/* Uploads and downloads, as frontends use them to serve the streams UploadFile and DownloadFile.
  *
  * A download is a series of unary calls of DISPATCH_DOWNLOAD_FILE (dispatch_submit()), so a stalled
- * one holds little in dispatch. Each response has `file`, and at most
- * DISPATCH_DOWNLOAD_BYTES_MAX of `data` from the request's offset on: none if that is at or past
- * the end. Every call checks the caller's permission again. All but the first set `is_continued`.
- */
+ * one holds little memory in dispatch. Each response has `file`, and up to
+ * DISPATCH_DOWNLOAD_BYTES_MAX of `data` from the request's offset, or none at or past the end.
+ * Every call checks the caller's permission again. All calls but the first set `is_continued`. */
 #ifndef RAFTOGRAM_SERVICES_FILES_H
 #define RAFTOGRAM_SERVICES_FILES_H
 
@@ -16,20 +15,20 @@ struct work;
 extern const struct service files_service;
 
 #define DISPATCH_DOWNLOAD_BYTES_MAX (256u << 10)
-/* What dispatch holds of one upload at most. The frontend charges it to the memory budget. */
+/* The most that dispatch buffers for one upload. The frontend charges it to the memory budget. */
 #define DISPATCH_UPLOAD_BYTES_MAX (256u << 10)
 
 /* What the calls of one download share. Zeroed at first. */
 struct dispatch_download {
-    uint64_t left_bytes;          /* that are wanted from the request's offset on, at most */
+    uint64_t left_bytes;          /* the most that is still wanted, from the request's offset */
     uint32_t author;              /* set by each call: a keyed hash of whose file it is */
     struct object_reader *reader; /* private to the service */
 };
 /* Frees what it holds. No call may be running. */
 void dispatch_download_finish(struct dispatch_download *download);
 
-/* For a read: finds the message that has a file which the caller may download.
- * Errors: ERR_NOT_FOUND (also: it is not attached), those of the store. */
+/* For a read: finds the message to which a file is attached, if the caller may download the file.
+ * Errors: ERR_NOT_FOUND (also if it is not attached), store errors. */
 [[nodiscard]] int files_find_message(struct work *work, const char *file_id,
                                      struct channel_info *channel, uint64_t *sequence);
 
@@ -39,7 +38,8 @@ bool files_delete_objects(struct dispatch *dispatch, struct dispatch_call *call,
                           uint64_t *deleted_count);
 /* If this node leads, it deletes the objects of erased accounts now. Never waits. */
 void files_hasten_deletions(struct dispatch *dispatch);
-/* True if the cluster has objects in S3, and deletes none before OwnFiles. Never waits. */
+/* True if the cluster has objects in S3, but may not delete any until an admin calls OwnFiles
+ * (marker.h). Never waits. */
 bool files_is_bucket_unowned(const struct dispatch *dispatch);
 /* Files whose object was missing at this node's last check. Never waits. */
 uint64_t files_count_missing(const struct dispatch *dispatch);
@@ -49,13 +49,14 @@ uint64_t files_count_missing(const struct dispatch *dispatch);
 struct dispatch_upload;
 struct Raftogram__V1__File;
 
-/* What a request does. All but the first are for uploads that several requests continue, on any
- * node, and that outlive dispatch_upload_close(). Only an APPEND of them has bytes. */
+/* What a request does. WHOLE uploads a file in one request. The others are for resumable uploads,
+ * which outlive dispatch_upload_close() and can be continued on any node. Of those, only APPEND
+ * carries bytes. */
 enum dispatch_upload_action {
     DISPATCH_UPLOAD_WHOLE,
     DISPATCH_UPLOAD_CREATE,  /* `size` is known, also if it is 0 */
     DISPATCH_UPLOAD_INSPECT, /* these three name an `id`, and nothing else of the file */
-    DISPATCH_UPLOAD_APPEND,  /* ends earlier ones. `size` is that of its own bytes */
+    DISPATCH_UPLOAD_APPEND,  /* ends earlier APPENDs; `size` counts only its own bytes */
     DISPATCH_UPLOAD_DELETE,
 };
 
@@ -75,15 +76,16 @@ struct dispatch_upload_head {
     /* Not NULL: the file gets this id, of 16 random bytes, and has no channel until a message
      * attaches it. While it exists, another upload with the id is UPLOAD_LOST. */
     const uint8_t *unbound_id;
-    /* Names the memory that the upload is charged to, such as a port's. If that is used up, the
-     * upload opens only by evicting another of the pool, and takes over its charge. */
+    /* Identifies the memory budget that the upload is charged to, such as a port's. If that is
+     * full, the upload can open only by evicting another upload of the same pool, and takes over
+     * its charge. */
     const void *pool;
     bool is_pool_full;
 };
 
 struct dispatch_upload_events {
-    /* dispatch_upload_poll() has news, dispatch_upload_write() takes more, or an ended upload is
-     * still being stored. Any thread, with a lock held: must only signal. Does not run after
+    /* The state has changed, dispatch_upload_write() can take more, or an ended upload is still
+     * being stored. Runs on any thread with a lock held, so it must only signal. Does not run after
      * dispatch_upload_close() has returned. */
     void (*changed)(void *context);
     void *context;
@@ -110,15 +112,15 @@ enum dispatch_upload_state {
 enum dispatch_upload_state dispatch_upload_poll(struct dispatch_upload *upload,
                                                 const struct Raftogram__V1__File **file,
                                                 struct dispatch_status *status);
-/* Where an upload that can be continued stands. */
+/* The progress of a resumable upload. */
 struct dispatch_upload_position {
     uint64_t offset;
     uint64_t length;
     uint64_t expires_ms;
-    const char *channel_id; /* valid as the file */
+    const char *channel_id; /* valid until dispatch_upload_close() */
 };
-/* After DISPATCH_UPLOAD_STORED, which then says that the request is done. The file has its id, name
- * and type. */
+/* Call it after DISPATCH_UPLOAD_STORED, which for a resumable upload means only that this request
+ * is done. The file has its id, name and type. */
 struct dispatch_upload_position dispatch_upload_position(const struct dispatch_upload *upload);
 /* Copies the next bytes of the file, also while it is opening, except for an APPEND. Returns how
  * many it has taken; if not all, `changed` follows. */
@@ -127,9 +129,9 @@ size_t dispatch_upload_write(struct dispatch_upload *upload, struct bytes data);
 bool dispatch_upload_is_pressed(struct dispatch_upload *upload);
 /* Says that all bytes have been written. */
 void dispatch_upload_end(struct dispatch_upload *upload);
-/* Removes what was stored of the file, unless dispatch_upload_poll() has returned it. An APPEND
- * goes on to store the whole chunks that it has taken. False: another upload has taken over its
- * charge. */
+/* Closes the upload, and removes what was stored of the file unless dispatch_upload_poll() has
+ * returned it. An APPEND still stores the complete chunks that it has taken. False: another upload
+ * has taken over its charge to the memory budget. */
 bool dispatch_upload_close(struct dispatch_upload *upload);
 /* Removes the open uploads whose bytes are in this node's spool, which frees their quota. It waits
  * for that for up to a second: call it before node_drain(). */

@@ -1,15 +1,18 @@
-/* The client ids of a fenced store, in sorted tables that are written once and then merged.
+/* Stores client message ids, by which repeated sends are recognized, in sorted tables that are
+ * written once and then merged, as in an LSM tree. A store uses them once its data_dir has the
+ * fence that keeps older releases out (docs/design/formats.md).
  *
- * Digests are spread evenly, so a B-tree of them has a page rewritten for almost every new id.
+ * The ids' digests are spread evenly, so a B-tree would rewrite a page for almost every new id.
  * Instead each commit writes its ids as a new table, a sequence of blocks (block.h). Whenever four
- * tables have about the same size they are merged into a new one, a step with each commit. A step
+ * tables have about the same size they are merged into a new one, one step with each commit. A step
  * removes from its sources what it has moved, so every id is in exactly one table at every commit.
  *
  * Ids only move to tables with higher numbers. So a pass over the blocks in the order of their keys
  * misses none, however many commits come between its steps. Walks and sweeps rely on that.
  *
- * Blocks and the catalog are rows of `recent`, which gives them checksums, totals and the scrub.
- * Ids from before the fence stay where they are, in the other rows of `recent` and in `ids`. */
+ * Blocks and the catalog of tables are rows of the LMDB database `recent`, which gives them
+ * checksums, totals and the scrub. Ids from before the fence stay where they are, in the other rows
+ * of `recent` and in `ids`. */
 #ifndef RAFTOGRAM_STORE_IDS_TABLES_H
 #define RAFTOGRAM_STORE_IDS_TABLES_H
 
