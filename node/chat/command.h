@@ -1,59 +1,46 @@
-/* Commands: the contents of a log entry of type COMMAND, and the result of applying one.
+/* A command is one change to the replicated state: the contents of a log entry of type COMMAND.
+ * This header has the commands, their encoding, and the result of applying one. An entry without
+ * data is a no-op, not a command.
  *
- * Encoding (little-endian): u8 format version, u8 kind, i64 timestamp_ms, then the fields of its
- * row (command_type.h), each as a u32 length and its bytes. The timestamp has a fixed place,
- * so that the leader can stamp a forwarded command. An entry without data is a no-op, not a
- * command.
+ * Integers are little-endian, and a *sized* part is a u32 length and its bytes. In order:
  *
- * Each kind has the format version that introduced it, so that older nodes read all older kinds.
- * SEND_MESSAGES is of version 2. It has the fields of SEND_MESSAGE for each message, one message
- * after the other. An empty channel_id means the channel of the message before.
+ *   header     u8 format, u8 kind, i64 timestamp_ms. The timestamp has a fixed place, so that the
+ *              leader can stamp a forwarded command.
+ *   sender_id  Sized; the highest bit of its size is has_reaction_share. Only in some kinds and
+ *              formats: see the table, and enum command_head in command_type.h.
+ *   mentions   Sized (attention/mention_list.h). Likewise.
+ *   fields     Those of the kind's row (command_type.h), each sized. The highest bit of the first
+ *              one's size says that options follow.
+ *   options    Sized: numbered fields (store/fields.h), as listed in command_options.c. The file
+ *              ids, the extras and the admin event follow, in this order. The option `files` has
+ *              the count of the first, and `extras` and `event` have the sizes of the others.
+ *   guard      A struct command_guard, in every command of format 5 or later; all zero if unused.
  *
- * Version 3 adds options, which any command and each message of a SEND_MESSAGES may have: the
- * highest bit of the first field's size says so. Behind the last field then stand a u32 size and
- * numbered fields (store/fields.h). A command without options has the version of its kind, byte for
- * byte as before.
+ * A SEND_MESSAGES repeats the fields and options of SEND_MESSAGE for each message. An empty
+ * channel_id there means the channel of the previous message.
  *
- * Version 4 adds two options, expire_newest and resets_time. Only a command with one of them has
- * this version.
+ * A command has the lowest format that can express it, so that older nodes can read it: that of its
+ * kind (docs/design/formats.md), unless it uses something from a later row of this table.
  *
- * Version 5 adds the kind ACCOUNT, and guards. A command of version 5 or later ends with a struct
- * command_guard, which is all zero if it has none.
- *
- * Version 6 adds the kinds 10 to 14, and the options `reach` and `flags`. Its guard always names
- * the sender, if it has one, also with an `as_of` of 0.
- *
- * Version 7 adds the kind FILE, and the option that counts a message's files. Their ids follow its
- * options.
- *
- * Version 8 adds the kind HOOK.
- *
- * From version 9 on, a SEND_MESSAGE or SEND_MESSAGES has a sender_id before all its other fields.
- * The highest bit of its size is has_reaction_share. Version 9 also adds the kind SHARES, and the
- * option `share`.
- *
- * From version 10 on, the sender_id may be empty, and the messages' mentions follow it. A
- * CREATE_CHANNEL of this version has a sender_id too: its creator. Version 10 also adds the kinds
- * ATTEND, SET_PREFERENCE, PUSH, IMPORT_CHANNEL and IMPORT_MESSAGES, and the options `thread`,
- * `is_creator_only`, `is_import` and `is_of_bucket`.
- *
- * Version 11 adds the kinds FINALIZE_UPGRADE, UPKEEP and CHANGE_JOINS. Once it is in use, older
- * kinds also keep the indexes of follows and of joined readers, note who has left a private channel
- * (attention/upkeep.h), and note whether a holder of `manage` has archived a public one. The
- * mentions of a message may have is_here (attention/mention_list.h). It also adds the option
- * `event`, which is the size of an admin event. That follows the options and the file ids. Sends,
- * topics and pins may have the option `claims`, and obey their channel's policy (policy/policy.h).
- * A join may have `is_indexed`, and the deletion of a channel `is_from_trash`. A FILE may have
- * `attempt`. A bot's message may have the options `extras`, which is the size of what follows its
- * file ids, and `about_reach`.
- *
- * Version 12 adds the kinds 23 to 28 and 59 to 62. Once it is in use, older kinds follow further
- * rules and may have further options, which docs/design/formats.md lists.
- *
- * Version 13 adds the kinds 29 to 31 and 41 to 45. A FILE may have `resumption`.
- *
- * Version 14 adds the kinds from 64 on. An edit may have `erases_earlier`.
- */
+ *   format  adds to the encoding
+ *   1       the header and the fields
+ *   2       SEND_MESSAGES
+ *   3       options, on any command and on each message of a SEND_MESSAGES
+ *   4       options expire_newest, resets_time
+ *   5       the guard
+ *   6       options reach, flags; the guard names the sender, if any, even with an as_of of 0
+ *   7       option files, and the file ids
+ *   8       only the kind HOOK
+ *   9       sender_id in every SEND_MESSAGE and SEND_MESSAGES; option share
+ *   10      mentions in those two, after a sender_id that may be empty; sender_id (the creator)
+ *           in CREATE_CHANNEL; an empty sender_id and mentions in a HOOK that has mentions;
+ *           options thread, operation, setting, is_creator_only, minds_leavers, is_import,
+ *           is_of_bucket
+ *   11      is_here in mentions; options event, claims, is_indexed, is_from_trash, attempt,
+ *           extras, about_reach
+ *   12      options has_rich_extras, is_by_admin, replaced_sequence
+ *   13      options adder, resumption
+ *   14      option erases_earlier */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
 
