@@ -25,10 +25,13 @@ bool accounts_check_enabled(struct work *work)
         (work->call->caller.principal != NULL || work->call->method->is_open)) {
         return true;
     }
-    dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "ACCOUNTS_DISABLED",
-                        "this node has no accounts: see auth.accounts.enabled");
-    dispatch_finish_work(work, NULL);
-    return false;
+    return work_fail(work, DISPATCH_FAILED_PRECONDITION, "ACCOUNTS_DISABLED",
+                     "this node has no accounts: see auth.accounts.enabled");
+}
+
+bool accounts_prepare_read(struct work *work)
+{
+    return work_prepare_read(work) && accounts_check_enabled(work);
 }
 
 void accounts_fold(struct bytes text, size_t size_max, struct buf *out)
@@ -70,7 +73,7 @@ struct normal_form {
     utf8proc_uint8_t *memory;
 };
 
-/* What is not UTF-8 stays as it is. Needs forget_form() in every case. Errors: ERR_NOMEM. */
+/* What is not UTF-8 stays as it is. Finish `out` in every case. Errors: ERR_NOMEM. */
 static int normalize(struct bytes password, struct normal_form *out)
 {
     /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the enum is a set of flags. */
@@ -83,7 +86,7 @@ static int normalize(struct bytes password, struct normal_form *out)
 }
 
 /* The library has decomposed the text in the same memory, which is therefore longer than it. */
-static void forget_form(struct normal_form *form)
+static void normal_form_finish(struct normal_form *form)
 {
     if (form->memory != NULL) {
         explicit_bzero(form->memory, malloc_usable_size(form->memory));
@@ -116,7 +119,7 @@ static bool is_common(struct bytes password)
 /* Normalizing joins a letter with its accent, but also expands ligatures, so both forms count. */
 int accounts_find_weakness(struct bytes password, const char **out)
 {
-    struct normal_form form;
+    SCOPED(normal_form) form = {};
     const int rc = normalize(password, &form);
     if (count_characters(password) < PASSWORD_CHARACTERS_MIN ||
         count_characters(form.text) < PASSWORD_CHARACTERS_MIN) {
@@ -126,32 +129,26 @@ int accounts_find_weakness(struct bytes password, const char **out)
                                       "unrelated words"
                                     : NULL;
     }
-    forget_form(&form);
     return rc;
 }
 
 int accounts_hash_password(struct bytes password, char hash[AUTH_HASH_BYTES_MAX])
 {
-    struct normal_form form;
-    int rc = normalize(password, &form);
-    if (rc == 0) {
-        rc = auth_hash_password(form.text, hash);
-    }
-    forget_form(&form);
-    return rc;
+    SCOPED(normal_form) form = {};
+    const int rc = normalize(password, &form);
+    return rc == 0 ? auth_hash_password(form.text, hash) : rc;
 }
 
 /* A stored hash may be that of the password as it was typed, from before passwords were normalized.
  * How long a failure takes depends only on what was typed. */
 static int check_forms(const char *hash, struct bytes password)
 {
-    struct normal_form form;
+    SCOPED(normal_form) form = {};
     int rc = normalize(password, &form);
     rc = rc == 0 ? auth_check_password(hash, form.text) : rc;
     if (rc == ERR_ACCESS && !bytes_equal(form.text, password)) {
         rc = auth_check_password(hash, password);
     }
-    forget_form(&form);
     return rc;
 }
 

@@ -10,6 +10,8 @@ struct work;
 
 /* In prepare(). False: accounts are off, and the call has been ended. */
 bool accounts_check_enabled(struct work *work);
+/* The same for a read. */
+[[nodiscard]] bool accounts_prepare_read(struct work *work);
 /* True for the ids that IRC clients send passwords to, and for those that mention everybody. */
 bool accounts_is_reserved(struct bytes user_id);
 /* Lists the id if it is reserved, and the configuration's names that are the id, or could be the id

@@ -1,7 +1,6 @@
 /* Fields, commands and results of raftogram.v1.Accounts. */
 #include "services/accounts/account_calls.h"
 
-#include "base/check.h"
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/hex.h"
@@ -15,13 +14,11 @@
 #include "services/accounts/skeleton.h"
 #include "services/mail/mail.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- requests ---- */
 
-static void destroy_work(void *kept)
+static void finish_work(void *kept)
 {
     struct account_work *task = kept;
     auth_release(task->rules);
@@ -31,10 +28,8 @@ static void destroy_work(void *kept)
     buf_finish(&task->folded);
     buf_finish(&task->previous);
     buf_finish(&task->channels);
-    free(task->row);
     mail_destroy(task->notice);
     explicit_bzero(task, sizeof(*task));
-    free(task);
 }
 
 struct account_work *accounts_begin(struct work *work, enum account_operation operation)
@@ -42,12 +37,8 @@ struct account_work *accounts_begin(struct work *work, enum account_operation op
     if (!accounts_check_enabled(work)) {
         return NULL;
     }
-    struct account_work *task = calloc(1, sizeof(*task));
-    work_keep(work, task, destroy_work);
-    if (task == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return NULL;
-    }
+    struct account_work *task = ARENA_NEW(&work->arena, struct account_work);
+    work_keep(work, task, finish_work);
     struct principal *caller = work->call->caller.principal;
     task->work = work;
     task->caller = caller != NULL ? principal_keep(caller) : NULL;
@@ -85,11 +76,9 @@ bool accounts_take_name(struct account_work *task, const char *field, const char
 {
     struct bytes text = text_trim(bytes_of_text(name));
     if (text.size > 0 && (text.size > ACCOUNT_NAME_BYTES_MAX || !auth_is_subject(text))) {
-        char reason[96];
-        (void)snprintf(reason, sizeof(reason),
-                       "%s must be at most %d bytes, without control characters", field,
-                       ACCOUNT_NAME_BYTES_MAX);
-        return work_refuse_field(task->work, "INVALID_FIELD", reason);
+        return work_fail(task->work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
+                         "%s must be at most %d bytes, without control characters", field,
+                         ACCOUNT_NAME_BYTES_MAX);
     }
     task->change.name = text;
     return true;
@@ -107,7 +96,7 @@ bool accounts_take_display_name(struct account_work *task, const char *name)
 bool accounts_has_powerful_roles(const struct work *work, struct bytes subject)
 {
     struct auth_rules *rules = auth_acquire(work->dispatch->options.auth);
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     uint64_t bits = UINT64_MAX;
     int rc = chat_find_account(work->dispatch->chat, subject, &memory, &account);
@@ -116,7 +105,6 @@ bool accounts_has_powerful_roles(const struct work *work, struct bytes subject)
     } else if (rc == ERR_NOT_FOUND) {
         (void)auth_find_name(rules, subject, &bits);
     }
-    buf_finish(&memory);
     const bool is_powerful = grants_are_powerful(rules, bits);
     auth_release(rules);
     return is_powerful;
@@ -131,10 +119,8 @@ bool accounts_take_roles(struct account_work *task, char *const *roles, size_t c
         /* Others are denied later, and must not learn which roles exist. */
         if (bit == 0 && accounts_is_admin(task->work)) {
             bool is_shown = role.size <= AUTH_ROLE_BYTES_MAX && auth_is_subject(role);
-            char reason[AUTH_ROLE_BYTES_MAX + 64];
-            (void)snprintf(reason, sizeof(reason), "roles: auth.roles has no role \"%s\"",
-                           is_shown ? roles[i] : "...");
-            return work_refuse_field(task->work, "INVALID_FIELD", reason);
+            return work_fail(task->work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
+                             "roles: auth.roles has no role \"%s\"", is_shown ? roles[i] : "...");
         }
         bits |= bit;
     }
@@ -175,10 +161,8 @@ bool accounts_check_sign_on(struct account_work *task)
     if (auth_accounts_of(task->rules)->oidc.issuer[0] != '\0') {
         return true;
     }
-    dispatch_status_set(&task->work->call->status, DISPATCH_FAILED_PRECONDITION, "SIGN_ON_DISABLED",
-                        "single sign-on is off: see auth.oidc.issuer");
-    dispatch_finish_work(task->work, NULL);
-    return false;
+    return work_fail(task->work, DISPATCH_FAILED_PRECONDITION, "SIGN_ON_DISABLED",
+                     "single sign-on is off: see auth.oidc.issuer");
 }
 
 bool accounts_take_caller(struct account_work *task)
@@ -203,13 +187,36 @@ bool accounts_encode(struct account_work *task)
     return work_prepare_encoded(task->work);
 }
 
+void accounts_catch_up(struct work *work, struct catch_up *catch_up)
+{
+    if (!catch_up_await(work->dispatch, catch_up)) {
+        work->request.outcome = NODE_OVERLOADED;
+        work_finish_with_outcome(work);
+    }
+}
+
+bool accounts_has_caught_up(struct work *work, const struct dispatch_status *status)
+{
+    if (status->code == DISPATCH_OK) {
+        return true;
+    }
+    work->call->status = *status;
+    dispatch_finish_work(work, NULL);
+    return false;
+}
+
 /* ---- results ---- */
+
+void accounts_respond_empty(struct work *work)
+{
+    if (!accounts_refuse_result(work)) {
+        work_respond_empty(work);
+    }
+}
 
 bool accounts_forbid(struct work *work, const char *text)
 {
-    dispatch_status_set(&work->call->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN", "%s", text);
-    dispatch_finish_work(work, NULL);
-    return false;
+    return work_fail(work, DISPATCH_PERMISSION_DENIED, "FORBIDDEN", "%s", text);
 }
 
 bool accounts_is_admin(const struct work *work)
@@ -217,150 +224,121 @@ bool accounts_is_admin(const struct work *work)
     return access_is_granted(work->dispatch, &work->call->caller, AUTH_USERS, (struct bytes){0});
 }
 
-static void copy_text(char *to, struct bytes text)
-{
-    if (text.size > 0) {
-        memcpy(to, text.data, text.size);
-    }
-    to[text.size] = '\0';
-}
-
-void accounts_write_avatar_url(struct bytes id, const uint8_t version[ACCOUNT_AVATAR_VERSION_BYTES],
-                               char out[ACCOUNTS_AVATAR_URL_BYTES_MAX])
+char *accounts_avatar_url(struct arena *arena, struct bytes id,
+                          const uint8_t version[ACCOUNT_AVATAR_VERSION_BYTES])
 {
     char digits[2 * ACCOUNT_AVATAR_VERSION_BYTES + 1];
     hex_write(version, ACCOUNT_AVATAR_VERSION_BYTES, digits);
-    (void)snprintf(out, ACCOUNTS_AVATAR_URL_BYTES_MAX, ACCOUNTS_AVATARS_PATH "%.*s/%s",
-                   (int)id.size, (const char *)id.data, digits);
+    return arena_printf(arena, ACCOUNTS_AVATARS_PATH "%.*s/%s", (int)id.size, (const char *)id.data,
+                        digits);
 }
 
-static void fill_profile(const struct account *account, struct user_row *row)
+static Raftogram__V1__User *create_named_user(struct arena *arena, const struct account *account)
+{
+    Raftogram__V1__User *user = proto_new(arena, &raftogram__v1__user__descriptor);
+    user->user_id = arena_text(arena, account->id);
+    user->display_name = account->name.size > 0 ? arena_text(arena, account->name) : user->user_id;
+    return user;
+}
+
+static void fill_profile(struct arena *arena, const struct account *account,
+                         Raftogram__V1__User *user)
 {
     bool is_quiet = (account->flags & ACCOUNT_IS_QUIET) != 0;
     if ((account->status.size > 0 || is_quiet) &&
         account_is_status_current(account, (uint64_t)cluster_time_ms())) {
-        raftogram__v1__user_status__init(&row->status);
-        copy_text(row->status_text, account->status);
-        row->status.text = row->status_text;
-        row->status.until_unix_ms = (int64_t)account->status_until_ms;
-        row->status.is_quiet = is_quiet;
-        row->user.status = &row->status;
+        Raftogram__V1__UserStatus *status = PROTO_SET(arena, user, status);
+        status->text = arena_text(arena, account->status);
+        status->until_unix_ms = (int64_t)account->status_until_ms;
+        status->is_quiet = is_quiet;
     }
     if (account->avatar_version.size == ACCOUNT_AVATAR_VERSION_BYTES) {
-        accounts_write_avatar_url(account->id, account->avatar_version.data, row->avatar_url);
-        row->user.avatar_url = row->avatar_url;
+        user->avatar_url = accounts_avatar_url(arena, account->id, account->avatar_version.data);
     }
 }
 
-struct user_row *accounts_create_row(const struct account *account, bool is_whole)
+/* Only the user and admins see these fields. */
+static void fill_private(struct work *work, const struct account *account,
+                         Raftogram__V1__User *user)
 {
-    struct bytes roles = is_whole ? account->roles : (struct bytes){0};
-    struct bytes role;
-    size_t count = 0;
-    for (struct bytes rest = roles; account_list_next(&rest, &role);) {
-        count++;
+    PROTO_ADD_TEXTS(&work->arena, user, roles, account->roles);
+    user->is_erasing = (account->flags & ACCOUNT_IS_ERASING) != 0;
+    if ((account->flags & ACCOUNT_IS_UNCLAIMED) != 0) {
+        user->claim_case = RAFTOGRAM__V1__USER__CLAIM_IS_UNCLAIMED;
+        user->is_unclaimed = true;
     }
-    struct user_row *row = malloc(sizeof(*row) + count * sizeof(char *) + roles.size);
-    if (row == NULL) {
-        return NULL;
+    if ((account->flags & ACCOUNT_IS_PROVISIONED) != 0) {
+        user->provisioning_case = RAFTOGRAM__V1__USER__PROVISIONING_IS_PROVISIONED;
+        user->is_provisioned = true;
     }
-    raftogram__v1__user__init(&row->user);
-    copy_text(row->id, account->id);
-    copy_text(row->name, account->name.size > 0 ? account->name : account->id);
-    row->user.user_id = row->id;
-    row->user.display_name = row->name;
-    row->user.is_bot = (account->flags & ACCOUNT_IS_BOT) != 0;
-    row->user.is_disabled = (account->flags & ACCOUNT_IS_DISABLED) != 0;
-    row->user.is_erasing = is_whole && (account->flags & ACCOUNT_IS_ERASING) != 0;
-    row->user.is_erased = (account->flags & ACCOUNT_IS_ERASED) != 0;
-    if (is_whole && (account->flags & ACCOUNT_IS_UNCLAIMED) != 0) {
-        row->user.claim_case = RAFTOGRAM__V1__USER__CLAIM_IS_UNCLAIMED;
-        row->user.is_unclaimed = true;
+    user->has_second_factor = account_has_second_factor(account);
+    user->guest_until_unix_ms = (int64_t)account->guest_until_ms;
+    user->is_external = (account->flags & ACCOUNT_IS_EXTERNAL) != 0;
+    user->email = arena_text(&work->arena, account->email);
+    user->is_email_confirmed = account_has_proven_email(account);
+    struct auth_rules *rules = auth_acquire(work->dispatch->options.auth);
+    user->needs_second_factor = account_status_needs_factor(rules, account);
+    if (account_status_needs_sign_on(rules, account)) {
+        user->sign_on_case = RAFTOGRAM__V1__USER__SIGN_ON_NEEDS_SIGN_ON;
+        user->needs_sign_on = true;
     }
-    if (is_whole && (account->flags & ACCOUNT_IS_PROVISIONED) != 0) {
-        row->user.provisioning_case = RAFTOGRAM__V1__USER__PROVISIONING_IS_PROVISIONED;
-        row->user.is_provisioned = true;
+    auth_release(rules);
+}
+
+Raftogram__V1__User *accounts_create_user(struct work *work, const struct account *account,
+                                          bool is_whole)
+{
+    Raftogram__V1__User *user = create_named_user(&work->arena, account);
+    user->is_bot = (account->flags & ACCOUNT_IS_BOT) != 0;
+    user->is_disabled = (account->flags & ACCOUNT_IS_DISABLED) != 0;
+    user->is_erased = (account->flags & ACCOUNT_IS_ERASED) != 0;
+    user->is_guest = account_is_guest(account);
+    fill_profile(&work->arena, account, user);
+    if (is_whole) {
+        fill_private(work, account, user);
     }
-    row->user.has_second_factor = is_whole && account_has_second_factor(account);
-    row->user.is_guest = account_is_guest(account);
-    row->user.guest_until_unix_ms = is_whole ? (int64_t)account->guest_until_ms : 0;
-    row->user.is_external = is_whole && (account->flags & ACCOUNT_IS_EXTERNAL) != 0;
-    copy_text(row->email, is_whole ? account->email : (struct bytes){0});
-    row->user.email = row->email;
-    row->user.is_email_confirmed = is_whole && account_has_proven_email(account);
-    fill_profile(account, row);
-    row->user.roles = row->roles;
-    char *text = (char *)&row->roles[count];
-    while (account_list_next(&roles, &role)) {
-        copy_text(text, role);
-        row->roles[row->user.n_roles++] = text;
-        text += role.size + 1;
-    }
-    return row;
+    return user;
 }
 
 bool accounts_needs_id(struct dispatch *dispatch, const struct account *account)
 {
     struct account_indexes *indexes = dispatch_state_of(dispatch, &accounts_service);
-    struct user_row *row = accounts_create_row(account, false);
-    if (row == NULL) {
-        return true;
-    }
-    Raftogram__V1__User *user = &row->user;
+    SCOPED(arena) arena = {};
+    Raftogram__V1__User *user = create_named_user(&arena, account);
     namesakes_mark(&indexes->namesakes, &user, 1);
-    const bool needs_id = user->is_name_shared || skeleton_is_misleading(bytes_of_text(row->name));
-    free(row);
-    return needs_id;
+    return user->is_name_shared || skeleton_is_misleading(bytes_of_text(user->display_name));
 }
 
-void accounts_mark_needs(const struct work *work, const struct account *account,
-                         struct user_row *row)
-{
-    struct auth_rules *rules = auth_acquire(work->dispatch->options.auth);
-    row->user.needs_second_factor = account_status_needs_factor(rules, account);
-    if (account_status_needs_sign_on(rules, account)) {
-        row->user.sign_on_case = RAFTOGRAM__V1__USER__SIGN_ON_NEEDS_SIGN_ON;
-        row->user.needs_sign_on = true;
-    }
-    auth_release(rules);
-}
-
-struct user_row *accounts_row_of_result(struct work *work)
+Raftogram__V1__User *accounts_user_of_result(struct work *work)
 {
     if (accounts_refuse_result(work)) {
         return NULL;
     }
     struct account account;
     const struct bytes items = work->request.result.items;
-    bool is_decoded = items.size > 0 && RECORD_DECODE(account_record, items, &account) == 0;
-    struct user_row *row = is_decoded ? accounts_create_row(&account, true) : NULL;
-    if (row == NULL) {
-        dispatch_status_set(&work->call->status, DISPATCH_ABORTED, "COMMIT_UNKNOWN",
-                            "out of memory after the change was proposed");
-        dispatch_finish_work(work, NULL);
-    } else {
-        accounts_mark_needs(work, &account, row);
+    if (items.size == 0 || RECORD_DECODE(account_record, items, &account) != 0) {
+        work_fail(work, DISPATCH_ABORTED, "COMMIT_UNKNOWN",
+                  "out of memory after the change was proposed");
+        return NULL;
     }
-    return row;
+    return accounts_create_user(work, &account, true);
 }
 
 static void mark_and_respond(struct reader_job *job, struct reader *reader)
 {
     struct work *work = CONTAINER_OF(job, struct work, job);
     struct account_work *task = accounts_work_of(work);
-    Raftogram__V1__User *user = &task->row->user;
-    (void)reader;
-    namesakes_mark(&accounts_indexes_of(work)->namesakes, &user, 1);
-    task->respond(work, user);
+    namesakes_mark(&accounts_indexes_of(work)->namesakes, &task->user, 1);
+    task->respond(work, task->user);
 }
 
 /* The node's thread must not wait for the index, which may have to be built. */
 void accounts_respond_with(struct work *work,
                            void (*respond)(struct work *work, Raftogram__V1__User *user))
 {
-    struct user_row *row = accounts_row_of_result(work);
-    if (row != NULL) {
-        accounts_work_of(work)->row = row;
+    Raftogram__V1__User *user = accounts_user_of_result(work);
+    if (user != NULL) {
+        accounts_work_of(work)->user = user;
         accounts_work_of(work)->respond = respond;
         work_post(work, mark_and_respond);
     }

@@ -13,8 +13,7 @@
 #include "services/accounts/namesakes.h"
 
 #define ACCOUNTS_INVITE_TTL_MS (UINT64_C(7) * 24 * 3600 * 1000)
-#define ACCOUNTS_IDS_MAX 1000            /* of one GetUsers */
-#define ACCOUNTS_AVATAR_URL_BYTES_MAX 64 /* terminated */
+#define ACCOUNTS_IDS_MAX 1000 /* of one GetUsers */
 
 /* The service's state. */
 struct account_indexes {
@@ -54,7 +53,7 @@ struct account_work {
     struct mail *notice;                     /* for the address that an invite replaces */
     struct catch_up catch_up;
     struct password_job job;
-    struct user_row *row; /* these two: see accounts_respond_with() */
+    Raftogram__V1__User *user; /* these two: see accounts_respond_with() */
     void (*respond)(struct work *work, Raftogram__V1__User *user);
 };
 
@@ -66,30 +65,38 @@ static inline struct account_work *accounts_work_of(const struct work *work)
 /* ---- in prepare(). NULL or false: the call has been ended ---- */
 
 /* Creates work->kept, with the caller as the change's actor. Refuses if accounts are off. */
-struct account_work *accounts_begin(struct work *work, enum account_operation operation);
-bool accounts_take_id(struct account_work *task, const char *user_id);
+[[nodiscard]] struct account_work *accounts_begin(struct work *work,
+                                                  enum account_operation operation);
+[[nodiscard]] bool accounts_take_id(struct account_work *task, const char *user_id);
 /* A user id or any other subject. */
-bool accounts_take_subject(struct account_work *task, const char *subject);
-bool accounts_take_name(struct account_work *task, const char *field, const char *name);
-bool accounts_take_display_name(struct account_work *task, const char *name);
+[[nodiscard]] bool accounts_take_subject(struct account_work *task, const char *subject);
+[[nodiscard]] bool accounts_take_name(struct account_work *task, const char *field,
+                                      const char *name);
+[[nodiscard]] bool accounts_take_display_name(struct account_work *task, const char *name);
 /* Waives the recent login, unless a role has `users`, `backup`, `operate` or `access`. */
-bool accounts_take_roles(struct account_work *task, char *const *roles, size_t count);
+[[nodiscard]] bool accounts_take_roles(struct account_work *task, char *const *roles, size_t count);
 /* True if the subject has such a role, which a change may bring back into effect. */
 bool accounts_has_powerful_roles(const struct work *work, struct bytes subject);
-bool accounts_take_ttl(struct account_work *task, uint64_t ttl_ms);
+[[nodiscard]] bool accounts_take_ttl(struct account_work *task, uint64_t ttl_ms);
 /* Creates task->secret, as the change's token. */
-bool accounts_take_secret(struct account_work *task, const char *prefix);
+[[nodiscard]] bool accounts_take_secret(struct account_work *task, const char *prefix);
 /* Refuses an id that is reserved, or that the users file or certificate_roles has. */
-bool accounts_check_free(struct account_work *task);
+[[nodiscard]] bool accounts_check_free(struct account_work *task);
 /* Refuses if single sign-on is off. */
-bool accounts_check_sign_on(struct account_work *task);
+[[nodiscard]] bool accounts_check_sign_on(struct account_work *task);
 /* Makes the change about the caller, who must have an account. */
-bool accounts_take_caller(struct account_work *task);
+[[nodiscard]] bool accounts_take_caller(struct account_work *task);
 /* In handlers_guests.c: takes is_guest, channel_ids and guest_until_unix_ms. */
-bool accounts_take_invited_channels(struct account_work *task,
-                                    const Raftogram__V1__CreateInviteRequest *request);
+[[nodiscard]] bool
+accounts_take_invited_channels(struct account_work *task,
+                               const Raftogram__V1__CreateInviteRequest *request);
 /* Encodes the change as the request's command. */
-bool accounts_encode(struct account_work *task);
+[[nodiscard]] bool accounts_encode(struct account_work *task);
+
+/* For work->start: has `catch_up->done` run when this node has caught up, or ends the call. */
+void accounts_catch_up(struct work *work, struct catch_up *catch_up);
+/* For that done(). False: the node could not catch up, and the call has been ended. */
+[[nodiscard]] bool accounts_has_caught_up(struct work *work, const struct dispatch_status *status);
 
 /* For a row's `event`: true if the command is this operation. The account that it names is the
  * target; without one, the event is left to apply. */
@@ -98,34 +105,22 @@ bool accounts_find_event(const struct command *command, enum account_operation o
 
 /* ---- results ---- */
 
+/* The applied() of a write that may have a code, and whose response has no fields. */
+void accounts_respond_empty(struct work *work);
 /* Ends the call with FORBIDDEN. Returns false. */
 bool accounts_forbid(struct work *work, const char *text);
 
 /* True if the caller has the permission `users`. */
 bool accounts_is_admin(const struct work *work);
 
-void accounts_write_avatar_url(struct bytes id, const uint8_t version[ACCOUNT_AVATAR_VERSION_BYTES],
-                               char out[ACCOUNTS_AVATAR_URL_BYTES_MAX]);
-
-/* A User of a response, with its texts. */
-struct user_row {
-    Raftogram__V1__User user;
-    char id[ACCOUNT_ID_BYTES_MAX + 1];
-    char name[ACCOUNT_NAME_BYTES_MAX + 1];
-    char email[ACCOUNT_EMAIL_BYTES_MAX + 1];
-    Raftogram__V1__UserStatus status;
-    char status_text[ACCOUNT_STATUS_BYTES_MAX + 1];
-    char avatar_url[ACCOUNTS_AVATAR_URL_BYTES_MAX];
-    char *roles[]; /* and their texts */
-};
-/* Returns memory for free(), or NULL. `is_whole`: with what only the user and admins see.
+char *accounts_avatar_url(struct arena *arena, struct bytes id,
+                          const uint8_t version[ACCOUNT_AVATAR_VERSION_BYTES]);
+/* Returns a User in the call's arena. `is_whole`: with what only the user and admins see.
  * is_name_shared is left to namesakes_mark(). */
-struct user_row *accounts_create_row(const struct account *account, bool is_whole);
-/* Sets needs_second_factor and needs_sign_on, for a row that is whole. */
-void accounts_mark_needs(const struct work *work, const struct account *account,
-                         struct user_row *row);
+Raftogram__V1__User *accounts_create_user(struct work *work, const struct account *account,
+                                          bool is_whole);
 /* The account that an applied command was about. NULL: the call has been ended. */
-struct user_row *accounts_row_of_result(struct work *work);
+[[nodiscard]] Raftogram__V1__User *accounts_user_of_result(struct work *work);
 /* For `applied`: has a reader complete that account's User and call `respond`, which ends the call.
  */
 void accounts_respond_with(struct work *work,

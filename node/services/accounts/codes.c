@@ -69,25 +69,23 @@ static bool add_code(struct work *work, struct bytes user_id, const char *code)
 {
     uint8_t hash[ACCOUNT_HASH_BYTES];
     accounts_hash_code(work, user_id, code, hash);
-    struct buf inner = work->command;
+    SCOPED(buf) inner = work->command;
     work->command = (struct buf){0};
     second_factor_append_command(&(struct second_factor_change){.operation = SECOND_FACTOR_PROVE,
                                                                 .user_id = user_id,
                                                                 .code = {hash, sizeof(hash)},
                                                                 .inner = buf_bytes(&inner)},
                                  &work->command);
-    buf_finish(&inner);
     return work_prepare_encoded(work);
 }
 
 /* Without a factor the code is ignored. */
 void accounts_submit_with_code(struct work *work, struct bytes user_id, const char *code)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     int rc = code[0] == '\0' ? ERR_NOT_FOUND
                              : chat_find_account(work->dispatch->chat, user_id, &memory, &account);
-    buf_finish(&memory);
     if (rc != 0 && rc != ERR_NOT_FOUND) {
         work_finish_with_error(work, rc);
     } else if (rc != 0 || !account_has_second_factor(&account) || add_code(work, user_id, code)) {
@@ -161,7 +159,7 @@ static void refuse_code(struct reader_job *job, struct reader *reader)
                                      ? accounts_work_of(work)->change.user_id
                                      : bytes_of_text(call->caller.principal->subject);
     char typed[TYPED_BYTES_MAX];
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct second_factor factor;
     if (CHAT_FIND(work->dispatch->chat, &memory, &factor, second_factor_record, user_id) != 0 &&
         CHAT_FIND(work->dispatch->chat, &memory, &factor, factor_setup_record, user_id) != 0) {
@@ -169,31 +167,27 @@ static void refuse_code(struct reader_job *job, struct reader *reader)
     }
     const struct bytes code = normalize(code_of(call->request), typed);
     note_drift(&accounts_indexes_of(work)->drift, &factor, code);
-    dispatch_status_set(&call->status, DISPATCH_UNAUTHENTICATED, "LOGIN_FAILED", "%s",
-                        explain_code(&factor, code));
-    buf_finish(&memory);
-    dispatch_finish_work(work, NULL);
+    work_fail(work, DISPATCH_UNAUTHENTICATED, "LOGIN_FAILED", "%s", explain_code(&factor, code));
 }
 
 bool accounts_refuse_result(struct work *work)
 {
     const struct command_result *result = &work->request.result;
-    struct dispatch_status *status = &work->call->status;
-    const bool is_ours = work->request.outcome == NODE_OK && result->kind == COMMAND_SECOND_FACTOR;
-    if (is_ours && result->outcome == COMMAND_SECOND_FACTOR_BLOCKED) {
-        dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "TOO_MANY_ATTEMPTS",
-                            "too many wrong codes: try again in %" PRIu64 " s", result->sequence);
-    } else if (is_ours && result->sequence == SECOND_FACTOR_WRONG_CODE) {
-        work_post(work, refuse_code);
-        return true;
-    } else {
-        /* Only an app's code has this lifetime, and a recovery code says nothing of the clock. */
-        if (is_ours && result->outcome == COMMAND_OK &&
-            work->request.lifetime_ms == CODE_LIFETIME_MS) {
-            code_drift_clear(&accounts_indexes_of(work)->drift);
-        }
+    if (work->request.outcome != NODE_OK || result->kind != COMMAND_SECOND_FACTOR) {
         return work_refuse_result(work);
     }
-    dispatch_finish_work(work, NULL);
-    return true;
+    if (result->outcome == COMMAND_SECOND_FACTOR_BLOCKED) {
+        work_fail(work, DISPATCH_RESOURCE_EXHAUSTED, "TOO_MANY_ATTEMPTS",
+                  "too many wrong codes: try again in %" PRIu64 " s", result->sequence);
+        return true;
+    }
+    if (result->sequence == SECOND_FACTOR_WRONG_CODE) {
+        work_post(work, refuse_code);
+        return true;
+    }
+    /* Only an app's code has this lifetime, and a recovery code says nothing of the clock. */
+    if (result->outcome == COMMAND_OK && work->request.lifetime_ms == CODE_LIFETIME_MS) {
+        code_drift_clear(&accounts_indexes_of(work)->drift);
+    }
+    return work_refuse_result(work);
 }

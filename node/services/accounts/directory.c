@@ -151,21 +151,18 @@ static void add_flag_words(uint64_t flags, struct buf *words)
 
 static int add_account(struct batch *added, const struct account *account)
 {
-    struct buf words = {0};
+    SCOPED(buf) words = {};
     (void)words_fold(account->id, &words);
     (void)words_fold(account->name, &words);
     add_flag_words(account->flags, &words);
     struct person *person = buf_failed(&words) ? NULL : calloc(1, sizeof(*person) + words.size + 1);
-    if (person != NULL) {
-        memcpy(person->id, account->id.data, account->id.size);
-        memcpy(person->words, words.data, words.size);
-        person->size = words.size;
-    }
-    buf_finish(&words);
     if (person == NULL || append_entry(&added->ids, person->id, person) != 0) {
         free(person);
         return ERR_NOMEM;
     }
+    memcpy(person->id, account->id.data, account->id.size);
+    memcpy(person->words, words.data, words.size);
+    person->size = words.size;
     return list_words(added, person);
 }
 
@@ -197,11 +194,10 @@ static int read_all(struct directory *directory, struct batch *added)
 static int read_renamed(struct directory *directory, struct bytes id, struct batch *removed,
                         struct batch *added)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     int rc = chat_find_account(directory->chat, id, &memory, &account);
     rc = rc == 0 ? add_account(added, &account) : rc == ERR_NOT_FOUND ? 0 : rc;
-    buf_finish(&memory);
     size_t place = place_prefix(&directory->ids, id, false);
     struct person *known = place < directory->ids.count ? directory->ids.items[place].person : NULL;
     if (rc != 0 || known == NULL || strcmp(known->id, id.data) != 0) {
@@ -213,14 +209,13 @@ static int read_renamed(struct directory *directory, struct bytes id, struct bat
 
 static int read_changes(struct directory *directory, struct batch *removed, struct batch *added)
 {
-    struct buf ids = {0};
+    SCOPED(buf) ids = {};
     struct bytes id;
     int rc = directory->is_built ? chat_list_renamed(directory->chat, directory->as_of, &ids)
                                  : ERR_NOT_FOUND;
     for (struct bytes rest = buf_bytes(&ids); rc == 0 && account_list_next(&rest, &id);) {
         rc = read_renamed(directory, id, removed, added);
     }
-    buf_finish(&ids);
     if (rc != ERR_NOT_FOUND) {
         return rc;
     }

@@ -2,7 +2,6 @@
  * stored. */
 #include "base/cluster_time.h"
 #include "base/errors.h"
-#include "base/memory.h"
 #include "base/text_file.h"
 #include "chat/accounts/account_email.h"
 #include "chat/accounts/account_queries.h"
@@ -12,7 +11,6 @@
 #include "services/mail/mail.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #define CODE_PREFIX "rge_"
 
@@ -24,20 +22,18 @@ struct address_work {
     struct mail *notice; /* for the former address */
 };
 
-static void destroy_work(void *kept)
+static void finish_work(void *kept)
 {
     struct address_work *task = kept;
     mail_destroy(task->notice);
     explicit_bzero(task, sizeof(*task));
-    free(task);
 }
 
-/* NULL: the call has been ended. */
 static struct address_work *begin(struct work *work)
 {
-    struct address_work *task = NEW(struct address_work);
+    struct address_work *task = ARENA_NEW(&work->arena, struct address_work);
     task->work = work;
-    work_keep(work, task, destroy_work);
+    work_keep(work, task, finish_work);
     return task;
 }
 
@@ -57,9 +53,6 @@ static void set_email_submit(struct work *work, struct bytes verified)
     struct auth_secret secret;
     memcpy(proof, verified.data, verified.size);
     struct address_work *task = begin(work);
-    if (task == NULL) {
-        return;
-    }
     if (auth_create_secret(CODE_PREFIX, &secret) != 0) {
         work_finish_with_error(work, ERR_NOMEM);
         return;
@@ -102,10 +95,8 @@ static bool set_email_prepare(struct work *work)
         return false;
     }
     if (work->call->caller.principal->standing.token_kind != ACCOUNT_SESSION) {
-        dispatch_status_set(&work->call->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
-                            "only a session can change the address: log in first");
-        dispatch_finish_work(work, NULL);
-        return false;
+        return work_fail(work, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+                         "only a session can change the address: log in first");
     }
     if (is_caller_external(work)) {
         work->start = set_email_start_external;
@@ -125,17 +116,15 @@ static void set_email_send(struct reader_job *job, struct reader *reader)
 {
     struct work *work = CONTAINER_OF(job, struct work, job);
     const struct address_work *task = work->kept;
-    (void)reader;
     mail_send_confirmation(work, email_of(work), task->code, set_email_respond);
 }
 
 static void set_email_applied(struct work *work)
 {
     if (work->request.result.outcome == COMMAND_LOGIN_FAILED && is_caller_external(work)) {
-        dispatch_status_set(&work->call->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
-                            "changing the address needs a single sign-on of the last 10 minutes: "
-                            "log in again");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+                  "changing the address needs a single sign-on of the last 10 minutes: "
+                  "log in again");
     } else if (!accounts_refuse_result(work)) {
         work_post(work, set_email_send);
     }
@@ -148,34 +137,29 @@ static void set_email_applied(struct work *work)
 static int foresee(struct address_work *task, const struct mail_change *change,
                    enum command_outcome *outcome)
 {
-    enum { ACCOUNT, PENDING, SESSION, HOLDERS, RECORDS };
     struct dispatch *dispatch = task->work->dispatch;
-    struct buf memory[RECORDS] = {0};
+    SCOPED(buf) account_memory = {}, pending_memory = {}, session_memory = {}, holders = {};
     struct account account;
     struct mail_pending pending;
     *outcome = COMMAND_MAIL_CODE_INVALID;
-    int rc = chat_find_account(dispatch->chat, change->user_id, &memory[ACCOUNT], &account);
+    int rc = chat_find_account(dispatch->chat, change->user_id, &account_memory, &account);
     if (rc == 0) {
-        rc = CHAT_FIND(dispatch->chat, &memory[PENDING], &pending, mail_pending_record, account.id);
+        rc = CHAT_FIND(dispatch->chat, &pending_memory, &pending, mail_pending_record, account.id);
     }
     if (rc == 0 && pending.session.size > 0) {
         struct account_token session;
-        rc = chat_find_token(dispatch->chat, pending.session.data, &memory[SESSION], &session);
+        rc = chat_find_token(dispatch->chat, pending.session.data, &session_memory, &session);
     }
     const bool is_right = rc == 0 && mail_is_confirmable(&pending, &account, change->hash, 0);
     if (is_right && (int64_t)pending.expires_ms <= cluster_time_latest_ms()) {
         rc = cluster_time_is_in_doubt((int64_t)pending.expires_ms) ? ERR_TIMEOUT : 0;
     } else if (is_right) {
-        rc =
-            chat_read_record(dispatch->chat, account_key_of_email(pending.email), &memory[HOLDERS]);
-        *outcome = account_is_email_taken(buf_bytes(&memory[HOLDERS]), &account, pending.email)
+        rc = chat_read_record(dispatch->chat, account_key_of_email(pending.email), &holders);
+        *outcome = account_is_email_taken(buf_bytes(&holders), &account, pending.email)
                        ? COMMAND_EMAIL_TAKEN
                        : COMMAND_OK;
         task->notice = mail_create_notice(dispatch, &account, pending.email);
         task->work->request.deadline_ns = UINT64_MAX; /* see mail_send_notice() */
-    }
-    for (size_t i = 0; i < RECORDS; i++) {
-        buf_finish(&memory[i]);
     }
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
@@ -185,9 +169,7 @@ static void confirm_check(struct catch_up *catch_up, const struct dispatch_statu
     struct address_work *task = CONTAINER_OF(catch_up, struct address_work, catch_up);
     struct work *work = task->work;
     const Raftogram__V1__ConfirmEmailRequest *request = (const void *)work->call->request;
-    if (status->code != DISPATCH_OK) {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
+    if (!accounts_has_caught_up(work, status)) {
         return;
     }
     const struct bytes code = text_trim(bytes_of_text(request->code));
@@ -218,19 +200,16 @@ static void confirm_check(struct catch_up *catch_up, const struct dispatch_statu
 
 static void confirm_start(struct work *work)
 {
-    struct address_work *task = work->kept;
+    struct address_work *task = begin(work);
     task->catch_up.done = confirm_check;
-    if (!catch_up_await(work->dispatch, &task->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    accounts_catch_up(work, &task->catch_up);
 }
 
 static bool confirm_prepare(struct work *work)
 {
     work->start = confirm_start;
     work->request.may_forward = true;
-    return accounts_check_enabled(work) && mail_check_enabled(work) && begin(work) != NULL;
+    return accounts_check_enabled(work) && mail_check_enabled(work);
 }
 
 static void confirm_applied(struct work *work)

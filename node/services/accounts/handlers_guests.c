@@ -7,7 +7,6 @@
 #include "services/accounts/account_calls.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #define LISTED_AT_ONCE 256
 
@@ -20,10 +19,8 @@ static bool take_guest(struct account_work *task, bool is_guest, const char *fie
     if (until_ms == 0 || (until_ms > 0 && is_guest)) {
         return true;
     }
-    char text[96];
-    (void)snprintf(text, sizeof(text), "%s %s", field,
-                   is_guest ? "must not be negative" : "needs is_guest");
-    return work_refuse_field(task->work, "INVALID_FIELD", text);
+    return work_fail(task->work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "%s %s", field,
+                     is_guest ? "must not be negative" : "needs is_guest");
 }
 
 /* ---- CreateInvite ---- */
@@ -96,7 +93,6 @@ static void end_survey(struct work *work, int rc)
     if (survey != NULL) {
         principal_drop(survey->person);
     }
-    free(survey);
     work->progress = NULL;
     if (rc == ERR_FULL) {
         (void)work_refuse(work, COMMAND_TOO_MANY_GUEST_CHANNELS);
@@ -111,8 +107,7 @@ static void run_slice(struct reader_job *job, struct reader *reader)
 {
     struct work *work = CONTAINER_OF(job, struct work, job);
     struct survey *survey = work->progress;
-    struct buf ids = {0};
-    (void)reader;
+    SCOPED(buf) ids = {};
     int rc = chat_list_joined(work->dispatch->chat, &survey->reader, bytes_of_text(survey->after),
                               (struct bytes){0}, LISTED_AT_ONCE, &ids);
     const bool has_more = ids.size > 0;
@@ -121,7 +116,6 @@ static void run_slice(struct reader_job *job, struct reader *reader)
         (void)snprintf(survey->after, sizeof(survey->after), "%s", (const char *)id.data);
         rc = consider(work->kept, survey, id);
     }
-    buf_finish(&ids);
     if (rc == 0 && has_more) {
         work_post(work, run_slice);
     } else {
@@ -168,7 +162,7 @@ static int check_kept_channels(struct account_work *task, const struct account *
 {
     struct chat *chat = task->work->dispatch->chat;
     struct principal *member = NULL;
-    struct buf channels = {0};
+    SCOPED(buf) channels = {};
     int rc = auth_from_account(task->rules, task->change.user_id, choose_roles(task, guest),
                                PRINCIPAL_NEVER, &member);
     rc = rc == 0 ? chat_list_guest_channels(chat, member->standing.key, &channels) : rc;
@@ -176,7 +170,6 @@ static int check_kept_channels(struct account_work *task, const struct account *
     for (struct bytes id; rc == 0 && account_list_next(&rest, &id);) {
         rc = auth_authorize(task->rules, member, AUTH_READ, id) == AUTH_ALLOWED ? 0 : ERR_ACCESS;
     }
-    buf_finish(&channels);
     principal_drop(member);
     return rc;
 }
@@ -186,18 +179,16 @@ static void submit_membership(struct account_work *task)
 {
     struct work *work = task->work;
     struct chat *chat = work->dispatch->chat;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     int rc = chat_find_account(chat, task->change.user_id, &memory, &account);
     if (rc == 0 && account_is_guest(&account)) {
         rc = check_kept_channels(task, &account);
     }
-    buf_finish(&memory);
     if (rc == ERR_ACCESS) {
-        dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "CANNOT_READ",
-                            "as a member, this guest could not read all of their channels: first "
-                            "give them a role that allows it, or remove them from those channels");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_FAILED_PRECONDITION, "CANNOT_READ",
+                  "as a member, this guest could not read all of their channels: first "
+                  "give them a role that allows it, or remove them from those channels");
     } else {
         end_survey(work, rc == ERR_NOT_FOUND ? 0 : rc);
     }
@@ -207,17 +198,15 @@ static void begin_survey(struct catch_up *catch_up, const struct dispatch_status
 {
     struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
     struct work *work = task->work;
-    if (status->code != DISPATCH_OK) {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
+    if (!accounts_has_caught_up(work, status)) {
         return;
     }
     if ((task->change.options & ACCOUNT_WITH_GUEST) == 0) {
         submit_membership(task);
         return;
     }
-    struct survey *survey = work->progress = calloc(1, sizeof(*survey));
-    int rc = survey == NULL ? ERR_NOMEM : open_survey(task, survey);
+    struct survey *survey = work->progress = ARENA_NEW(&work->arena, struct survey);
+    int rc = open_survey(task, survey);
     if (rc == 0 && survey->person != NULL) {
         work_post(work, run_slice);
     } else {
@@ -229,10 +218,7 @@ static void begin_survey(struct catch_up *catch_up, const struct dispatch_status
 static void set_guest_start(struct work *work)
 {
     accounts_work_of(work)->catch_up.done = begin_survey;
-    if (!catch_up_await(work->dispatch, &accounts_work_of(work)->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    accounts_catch_up(work, &accounts_work_of(work)->catch_up);
 }
 
 static bool set_guest_prepare(struct work *work)

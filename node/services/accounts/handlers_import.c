@@ -6,9 +6,6 @@
 #include "raftogram/v1/import.pb-c.h"
 #include "services/accounts/account_calls.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 static bool import_prepare(struct work *work)
 {
     const Raftogram__V1__ImportUserRequest *request = (const void *)work->call->request;
@@ -27,7 +24,7 @@ static bool import_prepare(struct work *work)
         !accounts_take_roles(task, request->roles, request->n_roles)) {
         return false;
     }
-    struct buf reserved;
+    SCOPED(buf) reserved = {};
     accounts_list_reserved(task->rules, task->change.user_id, &reserved);
     import_hash_source(key, task->proof);
     task->change.proof = (struct bytes){task->proof, sizeof(task->proof)};
@@ -39,13 +36,12 @@ static bool import_prepare(struct work *work)
     task->change.is_of_guests = request->is_guest && !request->use_existing;
     task->change.options |= task->change.is_of_guests ? ACCOUNT_WITH_GUEST : 0u;
     work->command.failed = buf_failed(&reserved);
-    const bool is_prepared = accounts_encode(task);
-    buf_finish(&reserved);
-    if (is_prepared) {
-        work->request.may_repeat = true;
-        work->request.kind = request->dry_run ? NODE_REQUEST_READ : NODE_REQUEST_COMMAND;
+    if (!accounts_encode(task)) {
+        return false;
     }
-    return is_prepared;
+    work->request.may_repeat = true;
+    work->request.kind = request->dry_run ? NODE_REQUEST_READ : NODE_REQUEST_COMMAND;
+    return true;
 }
 
 static void respond(struct work *work, const char *user_id, bool is_created, bool is_erased)
@@ -63,7 +59,6 @@ static void run_dry(struct reader_job *job, struct reader *reader)
     struct command command;
     struct account_change change;
     struct import_user_preview preview;
-    (void)reader;
     int rc = command_decode(buf_bytes(&work->command), &command);
     rc = rc == 0 ? command_read_account(&command, &change) : rc;
     rc = rc == 0 ? chat_preview_import_user(work->dispatch->chat, &change, &preview) : rc;
@@ -82,10 +77,9 @@ static void import_applied(struct work *work)
         work_post(work, run_dry);
         return;
     }
-    struct user_row *row = accounts_row_of_result(work);
-    if (row != NULL) {
-        respond(work, row->id, work->request.result.created, row->user.is_erased);
-        free(row);
+    const Raftogram__V1__User *user = accounts_user_of_result(work);
+    if (user != NULL) {
+        respond(work, user->user_id, work->request.result.created, user->is_erased);
     }
 }
 

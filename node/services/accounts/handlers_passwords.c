@@ -15,7 +15,6 @@
 
 #include <ctype.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define SETUP_ROLE "admin"
@@ -42,13 +41,9 @@ static bool check_private(struct work *work)
 
 static bool check_length(struct work *work, const char *field, const char *password)
 {
-    if (strlen(password) <= AUTH_PASSWORD_BYTES_MAX) {
-        return true;
-    }
-    char reason[64];
-    (void)snprintf(reason, sizeof(reason), "%s must be at most %d bytes", field,
-                   AUTH_PASSWORD_BYTES_MAX);
-    return work_refuse_field(work, "INVALID_FIELD", reason);
+    return strlen(password) <= AUTH_PASSWORD_BYTES_MAX ||
+           work_fail(work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
+                     "%s must be at most %d bytes", field, AUTH_PASSWORD_BYTES_MAX);
 }
 
 static bool check_new(struct work *work, const char *field, const char *password)
@@ -95,27 +90,17 @@ static void queue_password(struct account_work *task)
     }
 }
 
-/* False: the node could not catch up, and the call has been ended. */
-static bool has_caught_up(struct account_work *task, const struct dispatch_status *status)
-{
-    task->work->call->status = *status;
-    return status->code == DISPATCH_OK || end(task->work);
-}
-
 static void queue_when_caught_up(struct catch_up *catch_up, const struct dispatch_status *status)
 {
     struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
-    if (has_caught_up(task, status)) {
+    if (accounts_has_caught_up(task->work, status)) {
         queue_password(task);
     }
 }
 
 static void start(struct work *work)
 {
-    if (!catch_up_await(work->dispatch, &accounts_work_of(work)->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    accounts_catch_up(work, &accounts_work_of(work)->catch_up);
 }
 
 /* A caller that has given up in the queue costs no hash, and gets no session. */
@@ -145,9 +130,7 @@ static bool verify_password(struct account_work *task, const char *password)
     attempts_note(work->dispatch->attempts, &attempt, rc == 0, clock_monotonic_ns(clock_system()));
     task->change.proof = bytes_of_text(task->verified);
     if (rc != 0 && !work->call->method->is_open) {
-        dispatch_status_set(&work->call->status, DISPATCH_UNAUTHENTICATED, "LOGIN_FAILED",
-                            "wrong password");
-        return end(work);
+        return work_fail(work, DISPATCH_UNAUTHENTICATED, "LOGIN_FAILED", "wrong password");
     }
     return rc == 0 || work_refuse(work, COMMAND_LOGIN_FAILED);
 }
@@ -169,13 +152,10 @@ static void respond_session(struct work *work, Raftogram__V1__User *user)
     response.expires_unix_ms = (int64_t)work->request.result.sequence;
     response.user = user;
     struct dispatch_node_status node;
-    char *addresses[CLUSTER_MEMBERS_MAX];
     dispatch_get_node_status(work->dispatch, &node);
     for (size_t i = 0; i < node.member_count; i++) {
-        addresses[i] = unconst(node.members[i].grpc_addr);
+        PROTO_ADD_VALUE(&work->arena, &response, grpc_addrs, unconst(node.members[i].grpc_addr));
     }
-    response.n_grpc_addrs = node.member_count;
-    response.grpc_addrs = addresses;
     dispatch_finish_work(work, &response.base);
 }
 
@@ -199,7 +179,7 @@ bool accounts_begin_session(struct work *work, struct bytes *token)
 /* Apply ends an invite when its creator's roles change, but cannot see what a role permits. */
 static int check_creator(struct account_work *task, const struct account_token *invite)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account creator;
     uint64_t roles = 0;
     int rc = chat_find_account(task->work->dispatch->chat, invite->owner, &memory, &creator);
@@ -210,7 +190,6 @@ static int check_creator(struct account_work *task, const struct account_token *
     } else {
         roles = UINT64_MAX; /* they were in a JWT */
     }
-    buf_finish(&memory);
     if (rc != 0 && rc != ERR_NOT_FOUND) {
         return rc;
     }
@@ -247,22 +226,22 @@ static int check_code(struct account_work *task, bool *is_reset)
     SCOPED(buf) memory = {};
     struct account_token invite;
     int rc = chat_find_token(chat, task->proof, &memory, &invite);
-    if (rc == 0 &&
-        (invite.kind != ACCOUNT_INVITE || !bytes_equal(invite.hash, task->change.proof))) {
-        rc = ERR_NOT_FOUND;
+    if (rc != 0) {
+        return rc;
     }
-    if (rc == 0 && (int64_t)invite.expires_ms <= cluster_time_latest_ms()) {
-        rc = cluster_time_is_in_doubt((int64_t)invite.expires_ms) ? ERR_TIMEOUT : ERR_NOT_FOUND;
+    if (invite.kind != ACCOUNT_INVITE || !bytes_equal(invite.hash, task->change.proof)) {
+        return ERR_NOT_FOUND;
     }
-    if (rc == 0) {
-        task->work->request.valid_until_ms = (int64_t)invite.expires_ms;
-        *is_reset = invite.user_id.size > 0;
-        if (*is_reset) {
-            memcpy(task->reset_id, invite.user_id.data, invite.user_id.size);
-        }
-        rc = invite.mailing == ACCOUNT_REQUESTED ? 0 : check_creator(task, &invite);
-        prepare_notice(task, &invite);
+    if ((int64_t)invite.expires_ms <= cluster_time_latest_ms()) {
+        return cluster_time_is_in_doubt((int64_t)invite.expires_ms) ? ERR_TIMEOUT : ERR_NOT_FOUND;
     }
+    task->work->request.valid_until_ms = (int64_t)invite.expires_ms;
+    *is_reset = invite.user_id.size > 0;
+    if (*is_reset) {
+        memcpy(task->reset_id, invite.user_id.data, invite.user_id.size);
+    }
+    rc = invite.mailing == ACCOUNT_REQUESTED ? 0 : check_creator(task, &invite);
+    prepare_notice(task, &invite);
     return rc;
 }
 
@@ -270,10 +249,9 @@ static int check_code(struct account_work *task, bool *is_reset)
 static bool check_unclaimed(struct account_work *task)
 {
     struct dispatch_status *status = &task->work->call->status;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     int rc = chat_find_account(task->work->dispatch->chat, task->change.user_id, &memory, &account);
-    buf_finish(&memory);
     if (rc != 0 || (account.flags & ACCOUNT_IS_UNCLAIMED) == 0) {
         return true;
     }
@@ -291,7 +269,7 @@ static void register_check(struct catch_up *catch_up, const struct dispatch_stat
     struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
     struct work *work = task->work;
     const Raftogram__V1__RegisterRequest *request = (const void *)work->call->request;
-    if (!has_caught_up(task, status)) {
+    if (!accounts_has_caught_up(work, status)) {
         return;
     }
     bool is_reset = false;
@@ -372,10 +350,10 @@ static void login_verify(struct password_job *job)
 static void login_find_address(struct catch_up *catch_up, const struct dispatch_status *status)
 {
     struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
-    if (!has_caught_up(task, status)) {
+    if (!accounts_has_caught_up(task->work, status)) {
         return;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     const int rc =
         chat_find_login(task->work->dispatch->chat, task->change.user_id, &memory, &account);
@@ -384,7 +362,6 @@ static void login_find_address(struct catch_up *catch_up, const struct dispatch_
         task->login[i] = (char)tolower(((const unsigned char *)name.data)[i]);
     }
     task->change.user_id = (struct bytes){task->login, name.size};
-    buf_finish(&memory);
     if (rc != 0 && rc != ERR_NOT_FOUND) {
         work_finish_with_error(task->work, rc);
     } else if (check_attempts(task)) {
@@ -429,15 +406,14 @@ static void check_own_password(struct catch_up *catch_up, const struct dispatch_
 {
     struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
     struct work *work = task->work;
-    if (!has_caught_up(task, status) || !work_confirm_caller(work)) {
+    if (!accounts_has_caught_up(work, status) || !work_confirm_caller(work)) {
         return;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account = {0};
     int rc = chat_find_account(work->dispatch->chat, task->change.user_id, &memory, &account);
     const bool is_refused = rc == 0 && work->call->method->id != DISPATCH_CONNECT_IDENTITY &&
                             account_status_needs_sign_on(task->rules, &account);
-    buf_finish(&memory);
     if (rc != 0) {
         work_finish_with_error(work, rc);
     } else if (is_refused) { /* an API token gets this far */
@@ -473,14 +449,6 @@ static bool change_password_prepare(struct work *work)
     work->start = start;
     task->job.run = change_password_hash;
     return check_attempts(task);
-}
-
-static void change_password_applied(struct work *work)
-{
-    Raftogram__V1__ChangePasswordResponse response = RAFTOGRAM__V1__CHANGE_PASSWORD_RESPONSE__INIT;
-    if (!accounts_refuse_result(work)) {
-        dispatch_finish_work(work, &response.base);
-    }
 }
 
 /* ---- ConnectIdentity ---- */
@@ -596,14 +564,6 @@ static bool confirm_login_prepare(struct work *work)
     return accounts_take_secret(task, AUTH_TOKEN_PREFIX);
 }
 
-static void confirm_login_applied(struct work *work)
-{
-    Raftogram__V1__ConfirmLoginResponse response = RAFTOGRAM__V1__CONFIRM_LOGIN_RESPONSE__INIT;
-    if (!accounts_refuse_result(work)) {
-        dispatch_finish_work(work, &response.base);
-    }
-}
-
 const struct method_row password_methods[] = {
     METHOD(REGISTER, "Register", ANY_CALLER,
            METHOD_WRITES | METHOD_OPEN | METHOD_AUDITED | METHOD_NO_ALLOWANCE, register_prepare,
@@ -613,10 +573,10 @@ const struct method_row password_methods[] = {
            accounts_respond_session, .activity = "Logging in"),
     METHOD(CONFIRM_LOGIN, "ConfirmLogin", ANY_CALLER,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, confirm_login_prepare,
-           confirm_login_applied, .forwarded_as = "Login", .activity = "Logging in"),
+           accounts_respond_empty, .forwarded_as = "Login", .activity = "Logging in"),
     METHOD(CHANGE_PASSWORD, "ChangePassword", ANY_CALLER,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, change_password_prepare,
-           change_password_applied, .activity = "Changing your password"),
+           accounts_respond_empty, .activity = "Changing your password"),
     METHOD(CONNECT_IDENTITY, "ConnectIdentity", ANY_CALLER,
            METHOD_BEFORE_SIGN_ON | METHOD_WRITES | METHOD_AUDITED, connect_identity_prepare,
            connect_identity_applied, .activity = "Changing an account"),

@@ -8,7 +8,6 @@
 #include "services/accounts/avatar_name.h"
 #include "services/guests/guests.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* A small file can describe an image that fills the memory of everyone who sees it. */
@@ -60,12 +59,8 @@ static const char *find_image_problem(struct bytes data)
 bool accounts_check_image(struct work *work, const char *field, struct bytes image)
 {
     const char *problem = image.size > 0 ? find_image_problem(image) : NULL;
-    if (problem == NULL) {
-        return true;
-    }
-    char text[96];
-    (void)snprintf(text, sizeof(text), "%s %s", field, problem);
-    return work_refuse_field(work, "INVALID_FIELD", text);
+    return problem == NULL ||
+           work_fail(work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "%s %s", field, problem);
 }
 
 const char *accounts_image_type(struct bytes image)
@@ -94,12 +89,6 @@ static bool set_avatar_prepare(struct work *work)
     return accounts_take_subject(task, request->user_id) && accounts_encode(task);
 }
 
-static bool get_avatar_prepare(struct work *work)
-{
-    work->request.kind = NODE_REQUEST_READ;
-    return accounts_check_enabled(work);
-}
-
 /* The version is computed again, because the account's record may be of another moment. */
 static void respond_avatar(struct work *work)
 {
@@ -111,9 +100,7 @@ static void respond_avatar(struct work *work)
     const struct bytes id = bytes_of_text(name.user_id);
     int rc = is_known ? chat_find_avatar(work->dispatch->chat, id, &work->command) : ERR_NOT_FOUND;
     if (rc == ERR_NOT_FOUND) {
-        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "AVATAR_NOT_FOUND",
-                            "this user has no picture");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_NOT_FOUND, "AVATAR_NOT_FOUND", "this user has no picture");
         return;
     }
     const char *type = rc == 0 ? accounts_image_type(buf_bytes(&work->command)) : NULL;
@@ -122,13 +109,11 @@ static void respond_avatar(struct work *work)
         return;
     }
     uint8_t version[ACCOUNT_KEY_BYTES];
-    char url[ACCOUNTS_AVATAR_URL_BYTES_MAX];
     account_subject_key(buf_bytes(&work->command), version);
-    accounts_write_avatar_url(id, version, url);
     Raftogram__V1__GetAvatarResponse response = RAFTOGRAM__V1__GET_AVATAR_RESPONSE__INIT;
     response.image = (ProtobufCBinaryData){work->command.size, work->command.data};
     response.content_type = unconst(type);
-    response.avatar_url = url;
+    response.avatar_url = accounts_avatar_url(&work->arena, id, version);
     dispatch_finish_work(work, &response.base);
 }
 
@@ -150,7 +135,7 @@ const struct method_row profile_methods[] = {
     METHOD(SET_AVATAR, "SetAvatar", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED, set_avatar_prepare,
            accounts_respond_user, .request_size = DISPATCH_REQUEST_LARGE,
            .activity = "Changing an account"),
-    METHOD(GET_AVATAR, "GetAvatar", ANY_CALLER, 0, get_avatar_prepare, work_finish_with_outcome,
+    METHOD(GET_AVATAR, "GetAvatar", ANY_CALLER, 0, accounts_prepare_read, work_finish_with_outcome,
            get_avatar_read),
     {0},
 };

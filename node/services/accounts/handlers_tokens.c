@@ -16,7 +16,6 @@
 #include "services/mail/mail.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -28,13 +27,12 @@
 static void create_invite_check(struct catch_up *catch_up, const struct dispatch_status *status)
 {
     struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     (void)status; /* the command then fails as well */
     int rc = chat_find_account(task->work->dispatch->chat, task->change.actor, &memory, &account);
     bool is_admin = rc == 0 && (account_status_role_bits(task->rules, account.roles) &
                                 auth_roles_with(task->rules, AUTH_USERS)) != 0;
-    buf_finish(&memory);
     if (is_admin) {
         work_submit(task->work);
     } else {
@@ -54,10 +52,7 @@ static void create_invite_start(struct work *work)
         return;
     }
     accounts_work_of(work)->catch_up.done = create_invite_check;
-    if (!catch_up_await(work->dispatch, &accounts_work_of(work)->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    accounts_catch_up(work, &accounts_work_of(work)->catch_up);
 }
 
 static bool take_email(struct account_work *task, const Raftogram__V1__CreateInviteRequest *request)
@@ -158,7 +153,6 @@ static void create_invite_send(struct reader_job *job, struct reader *reader)
     const struct account_work *task = work->kept;
     const Raftogram__V1__CreateInviteRequest *request = (const void *)work->call->request;
     SCOPED(buf) url = {};
-    (void)reader;
     append_invite_url(work, &url);
     const struct mail_invite invite = {.email = bytes_of_text(task->email),
                                        .url = buf_text(&url),
@@ -305,10 +299,7 @@ static void get_login_options_applied(struct work *work)
 /* ---- ListTokens ---- */
 
 struct token_row {
-    Raftogram__V1__Token token;
-    char id[TOKEN_ID_TEXT_BYTES];
-    char name[ACCOUNT_NAME_BYTES_MAX + 1];
-    char device[DEVICE_NAME_BYTES];
+    Raftogram__V1__Token *token; /* NULL: there is none */
     uint64_t created_index;
 };
 
@@ -344,76 +335,78 @@ static bool have_ended_for_good(struct chat *chat, struct bytes owner)
 }
 
 /* An invite is named after whom it is for, or what it grants. */
-static void name_invite(struct chat *chat, const struct account_token *invite,
-                        struct token_row *row)
+static char *name_invite(struct work *work, const struct account_token *invite)
 {
-    struct bytes roles = invite->roles;
-    struct bytes role;
-    size_t size = 0;
+    char name[ACCOUNT_NAME_BYTES_MAX + 1] = "";
     if (invite->user_id.size > 0) {
-        (void)snprintf(row->name, sizeof(row->name), "%s for %.*s",
-                       is_unclaimed(chat, invite->user_id) ? "claim link" : "password reset",
+        (void)snprintf(name, sizeof(name), "%s for %.*s",
+                       is_unclaimed(work->dispatch->chat, invite->user_id) ? "claim link"
+                                                                           : "password reset",
                        (int)invite->user_id.size, (const char *)invite->user_id.data);
-        return;
+    } else if (invite->email.size > 0 && invite->email.size < sizeof(name)) {
+        memcpy(name, invite->email.data, invite->email.size);
+    } else if (invite->is_guest != 0) {
+        return unconst("guest");
+    } else {
+        size_t size = 0;
+        for (struct bytes roles = invite->roles, role;
+             account_list_next(&roles, &role) && size + role.size + 2 < sizeof(name);) {
+            size += (size_t)snprintf(name + size, sizeof(name) - size, "%s%s", size > 0 ? ", " : "",
+                                     (const char *)role.data);
+        }
     }
-    if (invite->email.size > 0 && invite->email.size < sizeof(row->name)) {
-        memcpy(row->name, invite->email.data, invite->email.size);
-        return;
-    }
-    if (invite->is_guest != 0) {
-        (void)snprintf(row->name, sizeof(row->name), "guest");
-        return;
-    }
-    while (account_list_next(&roles, &role) && size + role.size + 2 < sizeof(row->name)) {
-        size += (size_t)snprintf(row->name + size, sizeof(row->name) - size, "%s%s",
-                                 size > 0 ? ", " : "", (const char *)role.data);
-    }
+    return arena_text(&work->arena, bytes_of_text(name));
 }
 
-/* Errors: ERR_NOT_FOUND (it has ended, or is no credential), those of the store. */
+/* Leaves the row empty if the token has ended, or is no credential. */
 static int fill_row(struct work *work, const struct account_owned *item, struct token_row *row)
 {
     const struct principal *caller = work->call->caller.principal;
     SCOPED(buf) memory = {};
     struct account_token token;
-    int rc = chat_find_token(work->dispatch->chat, item->id, &memory, &token);
-    if (rc == 0 && recent_is_confirmation(&token)) {
-        rc = ERR_NOT_FOUND;
+    const int rc = chat_find_token(work->dispatch->chat, item->id, &memory, &token);
+    if (rc != 0 || recent_is_confirmation(&token)) {
+        return rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    if (rc == 0) {
-        raftogram__v1__token__init(&row->token);
-        row->created_index = token.created_index;
-        hex_write(item->id, ACCOUNT_KEY_BYTES, row->id);
-        if (token.kind == ACCOUNT_INVITE) {
-            name_invite(work->dispatch->chat, &token, row);
-        } else {
-            memcpy(row->name, token.name.data, token.name.size);
-        }
-        row->token.token_id = row->id;
-        row->token.name = row->name;
-        row->token.kind = (Raftogram__V1__TokenKind)token.kind;
-        row->token.created_unix_ms = (int64_t)token.created_ms;
-        row->token.expires_unix_ms = end_of_invite(token.expires_ms, token.guest_until_ms);
-        row->token.uses_left = (uint32_t)token.uses_left;
-        row->token.is_current = memcmp(caller->token, token.hash.data, ACCOUNT_HASH_BYTES) == 0;
-        row->token.device = device_name(token.device, row->device);
-        row->token.last_used_unix_ms =
-            (int64_t)(row->token.is_current ? activity_day_of(cluster_time_ms())
-                                            : token.used_day_ms);
-    }
-    return rc;
+    Raftogram__V1__Token *out = proto_new(&work->arena, &raftogram__v1__token__descriptor);
+    *row = (struct token_row){out, token.created_index};
+    out->token_id = arena_new(&work->arena, TOKEN_ID_TEXT_BYTES);
+    hex_write(item->id, ACCOUNT_KEY_BYTES, out->token_id);
+    out->name = token.kind == ACCOUNT_INVITE ? name_invite(work, &token)
+                                             : arena_text(&work->arena, token.name);
+    out->kind = (Raftogram__V1__TokenKind)token.kind;
+    out->created_unix_ms = (int64_t)token.created_ms;
+    out->expires_unix_ms = end_of_invite(token.expires_ms, token.guest_until_ms);
+    out->uses_left = (uint32_t)token.uses_left;
+    out->is_current = memcmp(caller->token, token.hash.data, ACCOUNT_HASH_BYTES) == 0;
+    out->device = device_name(token.device, arena_new(&work->arena, DEVICE_NAME_BYTES));
+    out->last_used_unix_ms =
+        (int64_t)(out->is_current ? activity_day_of(cluster_time_ms()) : token.used_day_ms);
+    return 0;
 }
 
 /* The tokens of a renewed session follow each other. It keeps the id of the first, so that renewing
- * cannot dodge a revocation. */
-static void join_renewed(const struct token_row *earlier, struct token_row *row)
+ * cannot dodge a revocation. Returns true if `row` replaces `earlier`. */
+static bool join_renewed(const struct token_row *earlier, struct token_row *row)
 {
-    if (earlier->token.kind == RAFTOGRAM__V1__TOKEN_KIND__SESSION &&
-        row->token.kind == earlier->token.kind && row->created_index == earlier->created_index) {
-        memcpy(row->id, earlier->id, sizeof(row->id));
-        row->token.is_current |= earlier->token.is_current;
-        row->token.last_used_unix_ms =
-            MAX(row->token.last_used_unix_ms, earlier->token.last_used_unix_ms);
+    const Raftogram__V1__Token *before = earlier->token;
+    Raftogram__V1__Token *token = row->token;
+    if (before == NULL || token == NULL || before->kind != RAFTOGRAM__V1__TOKEN_KIND__SESSION ||
+        token->kind != before->kind || row->created_index != earlier->created_index) {
+        return false;
+    }
+    token->token_id = before->token_id;
+    token->is_current |= before->is_current;
+    token->last_used_unix_ms = MAX(token->last_used_unix_ms, before->last_used_unix_ms);
+    return true;
+}
+
+static void add_unexpired(struct work *work, Raftogram__V1__Token *token,
+                          Raftogram__V1__ListTokensResponse *out)
+{
+    if (token != NULL &&
+        (token->expires_unix_ms == 0 || token->expires_unix_ms > cluster_time_ms())) {
+        PROTO_ADD_VALUE(&work->arena, out, tokens, token);
     }
 }
 
@@ -427,32 +420,18 @@ static void list_tokens_read(struct work *work)
     const size_t count = have_ended_for_good(work->dispatch->chat, bytes_of_text(owner))
                              ? 0
                              : work->command.size / sizeof(*items);
-    struct token_row *rows = calloc(count + 1, sizeof(*rows));
     Raftogram__V1__ListTokensResponse response = RAFTOGRAM__V1__LIST_TOKENS_RESPONSE__INIT;
-    response.tokens = calloc(count + 1, sizeof(Raftogram__V1__Token *));
-    rc = rows == NULL || response.tokens == NULL ? ERR_NOMEM : rc;
+    struct token_row last = {};
     for (size_t i = 0; i < count && rc == 0; i++) {
-        rc = fill_row(work, &items[i], &rows[i]);
-        if (rc == 0 && i > 0) {
-            join_renewed(&rows[i - 1], &rows[i]);
+        struct token_row row = {};
+        rc = fill_row(work, &items[i], &row);
+        if (!join_renewed(&last, &row)) {
+            add_unexpired(work, last.token, &response);
         }
-        rc = rc == ERR_NOT_FOUND ? 0 : rc;
+        last = row;
     }
-    const int64_t now_ms = cluster_time_ms();
-    for (size_t i = 0; i < count && rc == 0; i++) {
-        const int64_t expires_ms = rows[i].token.expires_unix_ms;
-        if (rows[i].id[0] != '\0' && strcmp(rows[i].id, rows[i + 1].id) != 0 &&
-            (expires_ms == 0 || expires_ms > now_ms)) {
-            response.tokens[response.n_tokens++] = &rows[i].token;
-        }
-    }
-    if (rc == 0) {
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
-    }
-    free(response.tokens);
-    free(rows);
+    add_unexpired(work, last.token, &response);
+    work_respond(work, rc, &response.base);
 }
 
 /* ---- RevokeToken and Logout ---- */
@@ -468,23 +447,12 @@ static bool revoke_token_prepare(struct work *work)
 {
     const Raftogram__V1__RevokeTokenRequest *request = (const void *)work->call->request;
     struct account_work *task = accounts_begin(work, ACCOUNT_REVOKE);
-    if (task == NULL) {
-        return false;
-    }
-    if (!read_token_id(work, request->token_id, task->proof)) {
+    if (task == NULL || !read_token_id(work, request->token_id, task->proof)) {
         return false;
     }
     task->change.proof = (struct bytes){task->proof, ACCOUNT_KEY_BYTES};
     task->change.options = accounts_is_admin(work) ? ACCOUNT_WITH_ADMIN : 0;
     return accounts_encode(task);
-}
-
-static void revoke_token_applied(struct work *work)
-{
-    Raftogram__V1__RevokeTokenResponse response = RAFTOGRAM__V1__REVOKE_TOKEN_RESPONSE__INIT;
-    if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, &response.base);
-    }
 }
 
 static bool logout_prepare(struct work *work)
@@ -494,23 +462,13 @@ static bool logout_prepare(struct work *work)
         return false;
     }
     if (task->caller->standing.token_kind == 0) {
-        dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "NOT_REVOCABLE",
-                            "only a session or an API token can be ended, not a JWT, a password "
-                            "or a certificate");
-        dispatch_finish_work(work, NULL);
-        return false;
+        return work_fail(work, DISPATCH_FAILED_PRECONDITION, "NOT_REVOCABLE",
+                         "only a session or an API token can be ended, not a JWT, a password "
+                         "or a certificate");
     }
     task->change.proof = (struct bytes){task->caller->token, ACCOUNT_KEY_BYTES};
     task->change.options = ACCOUNT_WITH_LOGOUT;
     return accounts_encode(task);
-}
-
-static void logout_applied(struct work *work)
-{
-    Raftogram__V1__LogoutResponse response = RAFTOGRAM__V1__LOGOUT_RESPONSE__INIT;
-    if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, &response.base);
-    }
 }
 
 /* ---- AdoptToken ---- */
@@ -551,11 +509,10 @@ static bool adopt_token_prepare(struct work *work)
 
 static void adopt_token_applied(struct work *work)
 {
-    Raftogram__V1__AdoptTokenResponse response = RAFTOGRAM__V1__ADOPT_TOKEN_RESPONSE__INIT;
     if (work->request.outcome == NODE_OK && work->request.result.outcome == COMMAND_FORBIDDEN) {
         accounts_forbid(work, "a bot cannot adopt its own token");
-    } else if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, &response.base);
+    } else {
+        work_respond_empty(work);
     }
 }
 
@@ -594,13 +551,13 @@ const struct method_row token_methods[] = {
            list_tokens_read),
     METHOD(REVOKE_TOKEN, "RevokeToken", ANY_CALLER,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, revoke_token_prepare,
-           revoke_token_applied, .event = revoke_event, .activity = "Revoking access"),
+           work_respond_empty, .event = revoke_event, .activity = "Revoking access"),
     METHOD(ADOPT_TOKEN, "AdoptToken", AUTH_USERS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, adopt_token_prepare,
            adopt_token_applied, .event = adopt_token_event, .activity = "Setting up a bot"),
     METHOD(LOGOUT, "Logout", ANY_CALLER,
            METHOD_BEFORE_FACTOR | METHOD_BEFORE_SIGN_ON | METHOD_WRITES | METHOD_AUDITED |
                METHOD_NO_ALLOWANCE,
-           logout_prepare, logout_applied, .event = revoke_event),
+           logout_prepare, work_respond_empty, .event = revoke_event),
     {0},
 };

@@ -37,28 +37,25 @@ static void who_am_i_read(struct work *work)
     const struct principal *caller = work->call->caller.principal;
     Raftogram__V1__User stranger = RAFTOGRAM__V1__USER__INIT;
     Raftogram__V1__UserResponse response = RAFTOGRAM__V1__USER_RESPONSE__INIT;
-    struct user_row *row = NULL;
+    response.user = &stranger;
     if (caller != NULL && caller->standing.has_account) {
         struct account account;
         int rc = chat_find_account(work->dispatch->chat, bytes_of_text(caller->subject),
                                    &work->command, &account);
-        row = rc == 0 ? accounts_create_row(&account, true) : NULL;
-        if (row == NULL) {
-            work_finish_with_error(work, rc == 0 ? ERR_NOMEM : rc);
+        if (rc != 0) {
+            work_finish_with_error(work, rc);
             return;
         }
-        accounts_mark_needs(work, &account, row);
+        response.user = accounts_create_user(work, &account, true);
+        namesakes_mark(&accounts_indexes_of(work)->namesakes, &response.user, 1);
     } else if (caller != NULL) {
         stranger.user_id = stranger.display_name = unconst(caller->subject);
     }
-    response.user = row != NULL ? &row->user : &stranger;
-    namesakes_mark(&accounts_indexes_of(work)->namesakes, &response.user, row != NULL ? 1 : 0);
     if (caller != NULL) {
         response.user->n_roles = caller->role_count;
         response.user->roles = unconst(caller->roles);
     }
     dispatch_finish_work(work, &response.base);
-    free(row);
 }
 
 static void who_am_i_applied(struct work *work)
@@ -85,21 +82,15 @@ struct user_rows {
     char sifted_to[ACCOUNT_ID_BYTES_MAX + 1]; /* in the other turn, the last id of the index */
     struct buf account;
     struct buf folded;
-    struct buf urls; /* a list, for name_messages() */
-    struct {
-        char zone[NOTIFICATIONS_ZONE_BYTES_MAX + 1];
-        char language[LANGUAGE_TAG_BYTES_MAX + 1];
-    } *locales;
-    size_t count;
-    Raftogram__V1__User *list[PAGE_LIMIT_MAX + 1];
+    size_t n_users;
+    Raftogram__V1__User **users;
 };
 
-static_assert(ACCOUNTS_IDS_MAX <= PAGE_LIMIT_MAX, "user_rows has room for GetUsers");
 static_assert(ACCOUNTS_IDS_MAX <= KNOWN_PEOPLE_MAX, "a guest may ask for as many");
 
 static struct user_rows *create_rows(struct work *work)
 {
-    struct user_rows *rows = NEW(struct user_rows);
+    struct user_rows *rows = ARENA_NEW(&work->arena, struct user_rows);
     rows->work = work;
     rows->is_admin = accounts_is_admin(work);
     return rows;
@@ -108,21 +99,13 @@ static struct user_rows *create_rows(struct work *work)
 /* Ends the call with the response, or with the error. */
 static void finish_rows(struct user_rows *rows, int rc, const ProtobufCMessage *response)
 {
-    if (rc == 0) {
-        namesakes_mark(&accounts_indexes_of(rows->work)->namesakes, rows->list, rows->count);
-        dispatch_finish_work(rows->work, response);
-    } else {
-        work_finish_with_error(rows->work, rc);
-    }
-    for (size_t i = 0; i < rows->count; i++) {
-        free(CONTAINER_OF(rows->list[i], struct user_row, user));
-    }
     buf_finish(&rows->account);
     buf_finish(&rows->folded);
-    buf_finish(&rows->urls);
     free(rows->contacts);
-    free(rows->locales);
-    free(rows);
+    if (rc == 0) {
+        namesakes_mark(&accounts_indexes_of(rows->work)->namesakes, rows->users, rows->n_users);
+    }
+    work_respond(rows->work, rc, response);
 }
 
 static bool is_wanted(struct user_rows *rows, const struct account *account)
@@ -170,22 +153,16 @@ static int add_row(struct user_rows *rows, struct bytes id)
         account = (struct account){
             .id = account.id, .name = account.name, .avatar_version = account.avatar_version};
     }
-    struct user_row *row = accounts_create_row(&account, rows->is_admin || is_caller);
-    if (row == NULL) {
-        return ERR_NOMEM;
-    }
-    if (rows->is_admin || is_caller) {
-        accounts_mark_needs(rows->work, &account, row);
-    }
-    rows->list[rows->count++] = &row->user;
-    return rows->is_admin && activity_is_kept_for(&account) ? add_activity(rows, &row->user) : 0;
+    Raftogram__V1__User *user =
+        accounts_create_user(rows->work, &account, rows->is_admin || is_caller);
+    PROTO_ADD_VALUE(&rows->work->arena, rows, users, user);
+    return rows->is_admin && activity_is_kept_for(&account) ? add_activity(rows, user) : 0;
 }
 
 static bool get_users_prepare(struct work *work)
 {
     const Raftogram__V1__GetUsersRequest *request = (const void *)work->call->request;
-    work->request.kind = NODE_REQUEST_READ;
-    return accounts_check_enabled(work) &&
+    return accounts_prepare_read(work) &&
            ((request->n_user_ids > 0 && request->n_user_ids <= ACCOUNTS_IDS_MAX) ||
             work_refuse_field(work, "INVALID_FIELD", "user_ids must have 1 to 1000 ids")) &&
            (request->n_sequences <= KNOWN_SEQUENCES_MAX ||
@@ -194,8 +171,8 @@ static bool get_users_prepare(struct work *work)
 
 static bool has_row(const struct user_rows *rows, struct bytes id)
 {
-    for (size_t i = 0; i < rows->count; i++) {
-        if (bytes_equal(bytes_of_text(rows->list[i]->user_id), id)) {
+    for (size_t i = 0; i < rows->n_users; i++) {
+        if (bytes_equal(bytes_of_text(rows->users[i]->user_id), id)) {
             return true;
         }
     }
@@ -221,38 +198,29 @@ static int add_named_row(struct user_rows *rows, const char *name)
 }
 
 /* The request for the picture of somebody who is known only by a message must name that too. */
-static int name_messages(struct user_rows *rows, const char *channel_id)
+static void name_messages(struct user_rows *rows, const char *channel_id)
 {
-    for (size_t i = 0; i < rows->count; i++) {
-        const Raftogram__V1__User *user = rows->list[i];
+    for (size_t i = 0; i < rows->n_users; i++) {
+        Raftogram__V1__User *user = rows->users[i];
         uint64_t sequence;
         if (user->avatar_url[0] != '\0' && known_people_has(rows->work, user->user_id, &sequence) &&
             sequence != 0) {
-            avatar_name_extend_url(user->avatar_url, channel_id, sequence, &rows->urls);
-        } else {
-            buf_append_text(&rows->urls, user->avatar_url);
+            SCOPED(buf) url = {};
+            avatar_name_extend_url(user->avatar_url, channel_id, sequence, &url);
+            rows->work->arena.has_failed |= buf_failed(&url);
+            user->avatar_url = arena_text(&rows->work->arena, buf_bytes(&url));
         }
-        buf_append_byte(&rows->urls, 0);
     }
-    if (buf_failed(&rows->urls)) {
-        return ERR_NOMEM;
-    }
-    char *url = (char *)rows->urls.data;
-    for (size_t i = 0; i < rows->count; i++) {
-        rows->list[i]->avatar_url = url;
-        url += strlen(url) + 1;
-    }
-    return 0;
 }
 
 /* A guest learns only the name and the picture of others. */
 static int add_time_zones(struct user_rows *rows)
 {
     const struct principal *caller = rows->work->call->caller.principal;
-    rows->locales = calloc(rows->count + 1, sizeof(*rows->locales));
-    int rc = rows->locales != NULL ? 0 : ERR_NOMEM;
-    for (size_t i = 0; rc == 0 && i < rows->count; i++) {
-        Raftogram__V1__User *user = rows->list[i];
+    struct arena *arena = &rows->work->arena;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < rows->n_users; i++) {
+        Raftogram__V1__User *user = rows->users[i];
         if (user->is_disabled ||
             (principal_is_guest(caller) && strcmp(user->user_id, caller->subject) != 0)) {
             continue;
@@ -264,16 +232,15 @@ static int add_time_zones(struct user_rows *rows)
                        notification_settings_record, &reader);
         if (rc == 0 && settings.time_zone.size > 0) {
             user->zone_case = RAFTOGRAM__V1__USER__ZONE_TIME_ZONE;
-            user->time_zone =
-                memcpy(rows->locales[i].zone, settings.time_zone.data, settings.time_zone.size);
+            user->time_zone = arena_text(arena, settings.time_zone);
         }
-        char *language = rows->locales[i].language;
+        char language[LANGUAGE_TAG_BYTES_MAX + 1] = "";
         if (rc == 0) {
             rc = languages_read_tag(rows->work->dispatch, bytes_of_text(user->user_id), language);
         }
         if (language[0] != '\0') {
             user->locale_case = RAFTOGRAM__V1__USER__LOCALE_LANGUAGE;
-            user->language = language;
+            user->language = arena_text(arena, bytes_of_text(language));
         }
     }
     return rc;
@@ -283,9 +250,6 @@ static void respond_users(struct work *work)
 {
     const Raftogram__V1__GetUsersRequest *request = (const void *)work->call->request;
     struct user_rows *rows = create_rows(work);
-    if (rows == NULL) {
-        return;
-    }
     int rc = 0;
     for (size_t i = 0; i < request->n_user_ids && rc == 0; i++) {
         uint64_t sequence;
@@ -294,14 +258,14 @@ static void respond_users(struct work *work)
         }
     }
     if (rc == 0 && request->n_sequences > 0) {
-        rc = name_messages(rows, request->channel_id);
+        name_messages(rows, request->channel_id);
     }
     if (rc == 0 && request->with_time_zones) {
         rc = add_time_zones(rows);
     }
     Raftogram__V1__GetUsersResponse response = RAFTOGRAM__V1__GET_USERS_RESPONSE__INIT;
-    response.n_users = rows->count;
-    response.users = rows->list;
+    response.n_users = rows->n_users;
+    response.users = rows->users;
     finish_rows(rows, rc, &response.base);
 }
 
@@ -370,10 +334,10 @@ static int list_candidates(struct user_rows *rows)
     int rc = list_indexed(rows, CONTACTS_SIFTED_MAX, &ids, &has_more);
     struct bytes rest = buf_bytes(&ids);
     for (struct bytes id; rc == 0 && account_list_next(&rest, &id);) {
-        rc = id.size < sizeof(page->ids[0]) ? 0 : ERR_CORRUPT;
-        if (rc == 0) {
-            memcpy(page->ids[page->count++], id.data, id.size + 1);
+        if (id.size >= sizeof(page->ids[0])) {
+            return ERR_CORRUPT;
         }
+        memcpy(page->ids[page->count++], id.data, id.size + 1);
     }
     if (rc == 0 && has_more) {
         memcpy(rows->sifted_to, page->ids[page->count - 1], sizeof(rows->sifted_to));
@@ -411,31 +375,30 @@ static void list_some(struct reader_job *job, struct reader *reader)
     const Raftogram__V1__ListUsersRequest *request = (const void *)work->call->request;
     struct user_rows *rows = work->progress;
     const size_t limit = work_clamp_limit(request->limit);
-    struct buf ids = {0};
+    SCOPED(buf) ids = {};
     bool has_more = false;
-    (void)reader;
-    int rc = rows->contacts != NULL ? list_for_guest(rows, &ids, &has_more)
-                                    : list_indexed(rows, limit + 1 - rows->count, &ids, &has_more);
+    int rc = rows->contacts != NULL
+                 ? list_for_guest(rows, &ids, &has_more)
+                 : list_indexed(rows, limit + 1 - rows->n_users, &ids, &has_more);
     struct bytes rest = buf_bytes(&ids);
-    for (struct bytes id; rc == 0 && rows->count <= limit && account_list_next(&rest, &id);) {
+    for (struct bytes id; rc == 0 && rows->n_users <= limit && account_list_next(&rest, &id);) {
         rc = id.size < sizeof(rows->after) ? add_row(rows, id) : ERR_CORRUPT;
         if (rc == 0) {
             memcpy(rows->after, id.data, id.size + 1);
         }
     }
-    buf_finish(&ids);
     if (rc == 0 && rows->sifted_to[0] != '\0') {
         memcpy(rows->after, rows->sifted_to, sizeof(rows->after));
         rows->sifted_to[0] = '\0';
     }
-    if (rc == ERR_BUSY || (rc == 0 && has_more && rows->count <= limit)) {
+    if (rc == ERR_BUSY || (rc == 0 && has_more && rows->n_users <= limit)) {
         work_post(work, list_some);
         return;
     }
     Raftogram__V1__ListUsersResponse response = RAFTOGRAM__V1__LIST_USERS_RESPONSE__INIT;
-    response.has_more = rows->count > limit;
-    response.n_users = response.has_more ? limit : rows->count;
-    response.users = rows->list;
+    response.has_more = rows->n_users > limit;
+    response.n_users = response.has_more ? limit : rows->n_users;
+    response.users = rows->users;
     finish_rows(rows, rc, &response.base);
 }
 
@@ -443,19 +406,15 @@ static void list_users_read(struct work *work)
 {
     const Raftogram__V1__ListUsersRequest *request = (const void *)work->call->request;
     struct user_rows *rows = create_rows(work);
-    if (rows == NULL) {
-        return;
-    }
-    const bool is_guest = principal_is_guest(work->call->caller.principal);
     accounts_fold(bytes_of_text(request->prefix), PREFIX_BYTES_MAX, &work->command);
     memcpy(rows->after, request->after_user_id, strlen(request->after_user_id) + 1);
     rows->flag = filter_flags[request->filter];
-    if (is_guest) {
+    if (principal_is_guest(work->call->caller.principal)) {
         rows->prefix = buf_bytes(&work->command);
         rows->query = bytes_of_text(request->query);
-        rows->contacts = calloc(1, sizeof(*rows->contacts));
+        rows->contacts = NEW(*rows->contacts);
     }
-    if (buf_failed(&work->command) || (is_guest && rows->contacts == NULL)) {
+    if (buf_failed(&work->command)) {
         finish_rows(rows, ERR_NOMEM, NULL);
         return;
     }
@@ -593,7 +552,6 @@ static void list_paused_hooks(struct catch_up *catch_up, const struct dispatch_s
 
 static void list_known_hooks(struct reader_job *job, struct reader *reader)
 {
-    (void)reader;
     list_paused_hooks(&CONTAINER_OF(job, struct work, job)->catch_up, NULL);
 }
 
@@ -601,10 +559,9 @@ static void set_disabled_applied(struct work *work)
 {
     const Raftogram__V1__SetDisabledRequest *request = (const void *)work->call->request;
     if (work->request.outcome == NODE_OK && work->request.result.outcome == COMMAND_USER_DISABLED) {
-        dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "GUEST_ENDED",
-                            "the guest's end date has passed: first set a later one, or none "
-                            "(raftogramctl user guest USER -until never)");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_FAILED_PRECONDITION, "GUEST_ENDED",
+                  "the guest's end date has passed: first set a later one, or none "
+                  "(raftogramctl user guest USER -until never)");
         return;
     }
     if (work_refuse_result(work)) {
