@@ -181,9 +181,8 @@ int channel_row_load(struct chat *chat, const struct channel_info *info,
                      const struct channel_viewer *viewer, struct channel_row *out)
 {
     SCOPED(buf) record = {};
-    int rc = chat_find_conversation(chat, info, &record);
-    rc = rc == 0 ? channel_row_load_from(chat, info, buf_bytes(&record), viewer, out) : rc;
-    return rc;
+    const int rc = chat_find_conversation(chat, info, &record);
+    return rc == 0 ? channel_row_load_from(chat, info, buf_bytes(&record), viewer, out) : rc;
 }
 
 int channel_row_load_from(struct chat *chat, const struct channel_info *info, struct bytes record,
@@ -197,23 +196,28 @@ int channel_row_load_from(struct chat *chat, const struct channel_info *info, st
     if (rc == 0) {
         rc = fill_row(info, record, viewer, out);
     }
+    if (rc != 0) {
+        return rc;
+    }
     /* It was made private after `info` was read, so the record may be newer than the caller's
      * access. */
-    if (rc == 0 && out->channel.is_private && !channel_is_private(info)) {
+    if (out->channel.is_private && !channel_is_private(info)) {
         channel_row_finish(out);
-        rc = ERR_NOT_FOUND;
+        return ERR_NOT_FOUND;
     }
-    if (rc == 0 && last_unix_ms != 0) {
+    if (last_unix_ms != 0) {
         out->channel.activity_case = RAFTOGRAM__V1__CHANNEL__ACTIVITY_LAST_UNIX_MS;
         out->channel.last_unix_ms = last_unix_ms;
     }
-    return rc;
+    return 0;
 }
 
 void channel_row_finish(struct channel_row *row)
 {
     free((void *)row->posters);
     free(row->texts);
+    row->posters = NULL;
+    row->texts = NULL;
 }
 
 bool channel_row_of_result(struct work *work, struct channel_info *info, struct channel_row *out)
@@ -247,12 +251,11 @@ bool channel_row_of_result(struct work *work, struct channel_info *info, struct 
 void channel_row_respond(struct work *work)
 {
     struct channel_info info;
-    struct channel_row row;
+    SCOPED(channel_row) row = {};
     if (channel_row_of_result(work, &info, &row)) {
         Raftogram__V1__ChannelResponse response = RAFTOGRAM__V1__CHANNEL_RESPONSE__INIT;
         response.channel = &row.channel;
         dispatch_finish_work(work, &response.base);
-        channel_row_finish(&row);
     }
 }
 

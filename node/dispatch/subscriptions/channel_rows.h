@@ -39,9 +39,11 @@ struct store_retention channel_retention_of(const Raftogram__V1__Retention *rete
 [[nodiscard]] int channel_row_load_from(struct chat *chat, const struct channel_info *info,
                                         struct bytes record, const struct channel_viewer *viewer,
                                         struct channel_row *out);
+/* Also accepts a zeroed row whose loading has failed. */
 void channel_row_finish(struct channel_row *row);
 /* For `applied`: fills in the channel of a command's result. False: the call has been ended. */
-bool channel_row_of_result(struct work *work, struct channel_info *info, struct channel_row *out);
+[[nodiscard]] bool channel_row_of_result(struct work *work, struct channel_info *info,
+                                         struct channel_row *out);
 /* For `applied`: responds with a ChannelResponse. */
 void channel_row_respond(struct work *work);
 

@@ -22,7 +22,6 @@ struct finding {
     struct resolved_name resolved;
     struct channel_info channel;
     struct channel_row row;
-    char *names[LISTED_MAX];
 };
 
 static bool find_prepare(struct work *work)
@@ -140,8 +139,6 @@ static int find_channel(struct finding *finding)
 
 static int list_names(struct finding *finding)
 {
-    struct buf *texts = &finding->work->command;
-    buf_reset(texts);
     for (size_t i = 0; i < finding->request->n_listed_ids; i++) {
         char name[COMMAND_NAME_BYTES_MAX + 1] = "";
         struct channel_info channel;
@@ -150,14 +147,7 @@ static int list_names(struct finding *finding)
         if (rc != 0 && rc != ERR_NOT_FOUND) {
             return rc;
         }
-        buf_append(texts, name, strlen(name) + 1);
-    }
-    if (buf_failed(texts)) {
-        return ERR_NOMEM;
-    }
-    finding->response.names = finding->names;
-    for (size_t at = 0; at < texts->size; at += strlen((char *)texts->data + at) + 1) {
-        finding->names[finding->response.n_names++] = (char *)texts->data + at;
+        PROTO_ADD_TEXT(&finding->work->arena, &finding->response, names, bytes_of_text(name));
     }
     return 0;
 }
@@ -172,14 +162,8 @@ static void find_read(struct work *work)
     int rc = find_channel(&finding);
     rc = rc == 0 ? list_names(&finding) : rc;
     channel_lister_close(&finding.lister);
-    if (rc == 0) {
-        dispatch_finish_work(work, &finding.response.base);
-    } else {
-        work_finish_with_error(work, rc);
-    }
-    if (finding.response.channel != NULL) {
-        channel_row_finish(&finding.row);
-    }
+    work_respond(work, rc, &finding.response.base);
+    channel_row_finish(&finding.row);
 }
 
 const struct method_row find_name_methods[] = {

@@ -53,18 +53,9 @@ static bool bind_prepare(struct work *work)
     return work_prepare_encoded(work);
 }
 
-static void bind_applied(struct work *work)
-{
-    Raftogram__V1__BindChannelNameResponse response =
-        RAFTOGRAM__V1__BIND_CHANNEL_NAME_RESPONSE__INIT;
-    if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, &response.base);
-    }
-}
-
 static const struct method_row methods[] = {
     METHOD(BIND_CHANNEL_NAME, "BindChannelName", ANY_CALLER,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_GUESTS, bind_prepare, bind_applied,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_GUESTS, bind_prepare, work_respond_empty,
            .forbidden = "a bot may bind a name once; only an admin may change that"),
     {0},
 };

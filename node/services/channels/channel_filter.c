@@ -91,7 +91,7 @@ static int list_defaults(const struct channel_filter *filter, const struct chann
                          struct bytes after, struct channel_candidates *out)
 {
     const struct bytes prefix = bytes_of_text(filter->request->prefix);
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     int rc = chat_read_record(filter->chat, RECORD_KEY(default_channels_record), &list);
     struct bytes ids = buf_bytes(&list);
     for (struct bytes id;
@@ -100,7 +100,6 @@ static int list_defaults(const struct channel_filter *filter, const struct chann
             rc = add_candidate(filter->chat, lister, id.data, out);
         }
     }
-    buf_finish(&list);
     qsort(out->infos, out->count, sizeof(out->infos[0]), compare_candidates);
     return rc;
 }

@@ -33,7 +33,7 @@ struct channel_candidates {
 };
 
 /* False: the call has been ended. */
-bool channel_filter_check(struct work *work);
+[[nodiscard]] bool channel_filter_check(struct work *work);
 bool channel_filter_is_empty(const Raftogram__V1__ListChannelsRequest *request);
 /* After the read barrier. */
 [[nodiscard]] int channel_filter_init(struct channel_filter *filter, const struct work *work);

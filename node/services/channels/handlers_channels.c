@@ -71,13 +71,9 @@ static void create_channel_applied(struct work *work)
     if (work_refuse_result(work)) {
         return;
     }
-    char id[COMMAND_ID_BYTES_MAX + 1];
-    char name[COMMAND_NAME_BYTES_MAX + 1];
-    copy_text(id, sizeof(id), work->request.result.channel_id);
-    copy_text(name, sizeof(name), work->request.result.name);
     Raftogram__V1__CreateChannelResponse response = RAFTOGRAM__V1__CREATE_CHANNEL_RESPONSE__INIT;
-    response.channel_id = id;
-    response.name = name;
+    response.channel_id = arena_text(&work->arena, work->request.result.channel_id);
+    response.name = arena_text(&work->arena, work->request.result.name);
     response.created = work->request.result.created;
     dispatch_finish_work(work, &response.base);
 }
@@ -107,13 +103,12 @@ static bool update_channel_prepare(struct work *work)
 static void update_channel_applied(struct work *work)
 {
     struct channel_info info;
-    struct channel_row row;
+    SCOPED(channel_row) row = {};
     if (channel_row_of_result(work, &info, &row)) {
         Raftogram__V1__UpdateChannelResponse response =
             RAFTOGRAM__V1__UPDATE_CHANNEL_RESPONSE__INIT;
         response.channel = &row.channel;
         dispatch_finish_work(work, &response.base);
-        channel_row_finish(&row);
     }
 }
 
@@ -161,15 +156,6 @@ static bool delete_channel_event(const struct command *command, struct admin_eve
            admin_event_of_channel(out, command->channel_id);
 }
 
-static void delete_channel_applied(struct work *work)
-{
-    if (work_refuse_result(work)) {
-        return;
-    }
-    Raftogram__V1__DeleteChannelResponse response = RAFTOGRAM__V1__DELETE_CHANNEL_RESPONSE__INIT;
-    dispatch_finish_work(work, &response.base);
-}
-
 /* ---- ListChannels ---- */
 
 static bool list_channels_prepare(struct work *work)
@@ -212,7 +198,7 @@ static size_t rows_bytes(const Raftogram__V1__ListChannelsRequest *request)
 }
 
 /* Adds as many rows as fit into a response. */
-static int add_rows(const struct work *work, const struct channel_viewer *viewer,
+static int add_rows(struct work *work, const struct channel_viewer *viewer,
                     const struct channel_rows *rows, struct channel_row *loaded,
                     Raftogram__V1__ListChannelsResponse *response)
 {
@@ -232,7 +218,7 @@ static int add_rows(const struct work *work, const struct channel_viewer *viewer
             response->has_more = true;
             break;
         }
-        response->channels[response->n_channels++] = &row->channel;
+        PROTO_ADD_VALUE(&work->arena, response, channels, &row->channel);
     }
     return 0;
 }
@@ -298,10 +284,8 @@ static void respond_rows(struct work *work, int rc)
 {
     const struct channel_rows *rows = work->progress;
     struct channel_row *loaded = malloc((rows->count + 1) * sizeof(*loaded));
-    Raftogram__V1__Channel *list[PAGE_LIMIT_MAX];
     rc = rc == 0 && loaded == NULL ? ERR_NOMEM : rc;
     Raftogram__V1__ListChannelsResponse response = RAFTOGRAM__V1__LIST_CHANNELS_RESPONSE__INIT;
-    response.channels = list;
     response.has_more = rows->has_more;
     struct access_view view;
     (void)access_open_view(work->dispatch, &work->call->caller, AUTH_READ, &view);
@@ -309,11 +293,7 @@ static void respond_rows(struct work *work, int rc)
     const struct channel_viewer viewer = {&view, request->with_permissions != 0};
     rc = rc == 0 ? add_rows(work, &viewer, rows, loaded, &response) : rc;
     access_close_view(&view);
-    if (rc == 0) {
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
-    }
+    work_respond(work, rc, &response.base);
     for (size_t i = 0; i < response.n_channels; i++) {
         channel_row_finish(&loaded[i]);
     }
@@ -449,7 +429,7 @@ const struct method_row channel_methods[] = {
            .forbidden = owner_only, .action = CHANNEL_PURGE, .activity = "Removing messages"),
     METHOD(DELETE_CHANNEL, "DeleteChannel", AUTH_MANAGE,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE | METHOD_IRREVERSIBLE,
-           delete_channel_prepare, delete_channel_applied, .event = delete_channel_event,
+           delete_channel_prepare, work_respond_empty, .event = delete_channel_event,
            .forbidden =
                "only the owner, or a holder of conversations: [manage] or [access], may delete a "
                "private channel; a direct channel has no owner",

@@ -1,5 +1,4 @@
 /* raftogram.v1.Messenger: private channels, their members, and topics. */
-#include "base/array.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/random.h"
@@ -12,7 +11,6 @@
 #include "services/attention/attention.h"
 #include "services/guests/guests.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -34,17 +32,17 @@ static uint8_t account_flag(const struct work *work)
 static bool check_people(struct work *work, const char *field, char *const *ids, size_t count,
                          size_t count_min, size_t count_max)
 {
-    char text[96];
-    (void)snprintf(text, sizeof(text), "%s must have %zu to %zu ids", field, count_min, count_max);
-    bool is_fine = count >= count_min && count <= count_max;
-    for (size_t i = 0; i < count && is_fine; i++) {
-        is_fine = auth_is_subject(bytes_of_text(ids[i]));
-        if (!is_fine) {
-            (void)snprintf(text, sizeof(text),
-                           "%s: an id must be 1 to 256 bytes without control characters", field);
+    if (count < count_min || count > count_max) {
+        return work_fail(work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
+                         "%s must have %zu to %zu ids", field, count_min, count_max);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (!auth_is_subject(bytes_of_text(ids[i]))) {
+            return work_fail(work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
+                             "%s: an id must be 1 to 256 bytes without control characters", field);
         }
     }
-    return is_fine || work_refuse_field(work, "INVALID_FIELD", text);
+    return true;
 }
 
 /* Opening a conversation again, or a repeat, costs nothing. Neither does one between two accounts:
@@ -61,12 +59,7 @@ static bool take_channel(struct work *work, const struct command *command)
         return true;
     }
     if ((command->flags & CONVERSATION_IS_DIRECT) != 0) {
-        struct bytes people = command->payload;
-        struct bytes person;
-        size_t count = 0;
-        while (account_list_next(&people, &person)) {
-            count++;
-        }
+        const size_t count = account_list_count(command->payload);
         if ((count <= 2 && (command->flags & CONVERSATION_NEEDS_ACCOUNTS) != 0) ||
             chat_find_direct(work->dispatch->chat, command->payload) == 0) {
             return true;
@@ -75,19 +68,16 @@ static bool take_channel(struct work *work, const struct command *command)
     return work_take_channel(work);
 }
 
-/* Makes the list the command's payload, and frees it. */
-static bool prepare_with(struct work *work, struct command *command, struct buf *list)
+/* Makes the list the command's payload. */
+static bool prepare_with(struct work *work, struct command *command, const struct buf *list)
 {
-    command->payload = buf_bytes(list);
-    bool is_prepared = false;
     if (buf_failed(list)) {
         work_finish_with_error(work, ERR_NOMEM);
-    } else {
-        is_prepared = work_refuse_command(work, command) && work_prepare_command(work, command) &&
-                      take_channel(work, command);
+        return false;
     }
-    buf_finish(list);
-    return is_prepared;
+    command->payload = buf_bytes(list);
+    return work_refuse_command(work, command) && work_prepare_command(work, command) &&
+           take_channel(work, command);
 }
 
 /* ---- ids without an account ---- */
@@ -172,13 +162,8 @@ static bool refuse_unknown_user(struct work *work)
 
 static void respond_channel(struct work *work)
 {
-    struct channel_info info;
-    struct channel_row row;
-    if (!refuse_unknown_user(work) && channel_row_of_result(work, &info, &row)) {
-        Raftogram__V1__ChannelResponse response = RAFTOGRAM__V1__CHANNEL_RESPONSE__INIT;
-        response.channel = &row.channel;
-        dispatch_finish_work(work, &response.base);
-        channel_row_finish(&row);
+    if (!refuse_unknown_user(work)) {
+        channel_row_respond(work);
     }
 }
 
@@ -189,10 +174,8 @@ static bool check_logins(struct work *work)
     if (work->call->caller.principal != NULL) {
         return true;
     }
-    dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "AUTH_REQUIRED",
-                        "private channels need logins: set auth.mode to required");
-    dispatch_finish_work(work, NULL);
-    return false;
+    return work_fail(work, DISPATCH_FAILED_PRECONDITION, "AUTH_REQUIRED",
+                     "private channels need logins: set auth.mode to required");
 }
 
 /* Without the cluster's secret, anybody could take the id first, or ask whether it exists.
@@ -204,10 +187,8 @@ static bool derive_id(struct work *work, struct bytes request_id,
     struct client_id_digest keyed;
     chat_get_meta(work->dispatch->chat, &meta);
     if (meta.applied_index == 0) { /* the first entry brings the secret */
-        dispatch_status_set(&work->call->status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
-                            "this node has not caught up yet: use another, or try again");
-        dispatch_finish_work(work, NULL);
-        return false;
+        return work_fail(work, DISPATCH_UNAVAILABLE, "NO_QUORUM",
+                         "this node has not caught up yet: use another, or try again");
     }
     client_id_digest(&meta.secret, request_id, (struct bytes){0}, &keyed);
     conversation_hash_request(bytes_of_text(subject_of(work)),
@@ -216,7 +197,7 @@ static bool derive_id(struct work *work, struct bytes request_id,
 }
 
 /* By the channel's id, apply recognizes a command that is proposed or sent again. */
-static bool prepare_creation(struct work *work, struct command *command, struct buf *members,
+static bool prepare_creation(struct work *work, struct command *command, const struct buf *members,
                              struct bytes request_id)
 {
     uint8_t random[PRIVATE_ID_RANDOM_BYTES];
@@ -224,7 +205,6 @@ static bool prepare_creation(struct work *work, struct command *command, struct 
     if (request_id.size == 0) {
         random_bytes(random, sizeof(random));
     } else if (!derive_id(work, request_id, random)) {
-        buf_finish(members);
         return false;
     }
     hex_write(random, sizeof(random), id + strlen(PRIVATE_ID_PREFIX));
@@ -257,7 +237,7 @@ static bool create_private_prepare(struct work *work)
         .has_retention = request->retention != NULL,
         .retention = channel_retention_of(request->retention),
     };
-    struct buf members = {0};
+    SCOPED(buf) members = {};
     account_list_add(&members, bytes_of_text(subject_of(work)));
     for (size_t i = 0; i < request->n_member_ids; i++) {
         account_list_add(&members, bytes_of_text(request->member_ids[i]));
@@ -314,7 +294,7 @@ static bool open_direct_prepare(struct work *work)
         }
     }
     struct command command = {.flags = CONVERSATION_IS_DIRECT};
-    struct buf members = {0};
+    SCOPED(buf) members = {};
     for (size_t i = 0; i < count; i++) {
         account_list_add(&members, bytes_of_text(people[i]));
     }
@@ -324,13 +304,12 @@ static bool open_direct_prepare(struct work *work)
 static void open_direct_applied(struct work *work)
 {
     struct channel_info info;
-    struct channel_row row;
+    SCOPED(channel_row) row = {};
     if (!refuse_unknown_user(work) && channel_row_of_result(work, &info, &row)) {
         Raftogram__V1__OpenDirectResponse response = RAFTOGRAM__V1__OPEN_DIRECT_RESPONSE__INIT;
         response.channel = &row.channel;
         response.created = work->request.result.created;
         dispatch_finish_work(work, &response.base);
-        channel_row_finish(&row);
     }
 }
 
@@ -365,7 +344,7 @@ static bool add_members_prepare(struct work *work)
                               .channel_id = bytes_of_text(request->channel_id),
                               .author_id = bytes_of_text(subject_of(work)),
                               .flags = account_flag(work)};
-    struct buf members = {0};
+    SCOPED(buf) members = {};
     for (size_t i = 0; i < request->n_user_ids; i++) {
         account_list_add(&members, bytes_of_text(request->user_ids[i]));
     }
@@ -397,15 +376,6 @@ static bool remove_member_prepare(struct work *work)
                : attention_prepare_removal(work);
 }
 
-static void remove_member_applied(struct work *work)
-{
-    Raftogram__V1__RemoveChannelMemberResponse response =
-        RAFTOGRAM__V1__REMOVE_CHANNEL_MEMBER_RESPONSE__INIT;
-    if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, &response.base);
-    }
-}
-
 static bool set_owner_prepare(struct work *work)
 {
     const Raftogram__V1__SetChannelOwnerRequest *request = (const void *)work->call->request;
@@ -421,11 +391,10 @@ static bool set_topic_prepare(struct work *work)
 /* ---- ListChannelMembers ---- */
 
 struct member_list {
+    struct arena *arena;
     struct bytes after;
     struct bytes owner;
-    Raftogram__V1__ChannelMember **rows; /* each with its id behind it */
-    size_t count;
-    size_t capacity;
+    Raftogram__V1__ListChannelMembersResponse *response;
 };
 
 static int add_member(void *context, const uint8_t key[ACCOUNT_KEY_BYTES],
@@ -435,18 +404,11 @@ static int add_member(void *context, const uint8_t key[ACCOUNT_KEY_BYTES],
     if (bytes_compare(member->subject, list->after) <= 0) {
         return 0;
     }
-    Raftogram__V1__ChannelMember *row = calloc(1, sizeof(*row) + member->subject.size + 1);
-    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
-    if (row == NULL || ARRAY_RESERVE(&list->rows, list->count, &list->capacity) != 0) {
-        free(row);
-        return ERR_NOMEM;
-    }
-    raftogram__v1__channel_member__init(row);
-    row->user_id = memcpy(row + 1, member->subject.data, member->subject.size);
+    Raftogram__V1__ChannelMember *row = PROTO_ADD(list->arena, list->response, members);
+    row->user_id = arena_text(list->arena, member->subject);
     row->is_owner = bytes_equal(list->owner, (struct bytes){key, ACCOUNT_KEY_BYTES});
     row->first_sequence = member->floor > 0 ? member->floor : 1;
-    list->rows[list->count++] = row;
-    return 0;
+    return list->arena->has_failed ? ERR_NOMEM : 0;
 }
 
 static int compare_members(const void *a, const void *b)
@@ -478,33 +440,27 @@ static void list_members_read(struct work *work)
         attention_list_members(work, &channel);
         return;
     }
-    struct member_list list = {.after = bytes_of_text(request->after_user_id)};
-    struct conversation conversation;
-    int rc = chat_find_conversation(chat, &channel, &work->command);
-    rc =
-        rc == 0 ? RECORD_DECODE(conversation_record, buf_bytes(&work->command), &conversation) : rc;
-    if (rc == 0) {
-        list.owner = conversation.owner;
-        rc = chat_walk_members(chat, &channel, add_member, &list);
-    }
-    if (list.count > 0) {
-        qsort((void *)list.rows, list.count, sizeof(void *), compare_members);
-    }
-    size_t limit = work_clamp_limit(request->limit);
+    /* In the call's arena, all those members could get even a small page refused. */
+    SCOPED(arena) arena = {};
     Raftogram__V1__ListChannelMembersResponse response =
         RAFTOGRAM__V1__LIST_CHANNEL_MEMBERS_RESPONSE__INIT;
-    response.has_more = list.count > limit;
-    response.n_members = response.has_more ? limit : list.count;
-    response.members = list.rows;
+    struct conversation conversation;
+    int rc = chat_find_conversation(chat, &channel, &work->command);
     if (rc == 0) {
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
+        rc = RECORD_DECODE(conversation_record, buf_bytes(&work->command), &conversation);
     }
-    for (size_t i = 0; i < list.count; i++) {
-        free(list.rows[i]);
+    if (rc == 0) {
+        struct member_list list = {&arena, bytes_of_text(request->after_user_id),
+                                   conversation.owner, &response};
+        rc = chat_walk_members(chat, &channel, add_member, &list);
     }
-    free((void *)list.rows);
+    if (response.n_members > 0) {
+        qsort((void *)response.members, response.n_members, sizeof(void *), compare_members);
+    }
+    const size_t limit = work_clamp_limit(request->limit);
+    response.has_more = response.n_members > limit;
+    response.n_members = response.has_more ? limit : response.n_members;
+    work_respond(work, rc, &response.base);
 }
 
 static bool changes_joins(const struct command *command, bool is_adding)
@@ -551,7 +507,7 @@ const struct method_row private_methods[] = {
     METHOD(REMOVE_CHANNEL_MEMBER, "RemoveChannelMember", AUTH_READ | AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_NAMES_OTHERS | METHOD_AUDITED | METHOD_NO_ALLOWANCE |
                METHOD_CHANGES_MEMBERS,
-           remove_member_prepare, remove_member_applied,
+           remove_member_prepare, work_respond_empty,
            .forbidden =
                "only the owner, or a holder of conversations: [manage] or [access], may remove "
                "another member; in a public channel, a holder of manage may, or its creator "
