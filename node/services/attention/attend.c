@@ -3,11 +3,13 @@
 
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/unconst.h"
 #include "base/utf8.h"
 #include "dispatch/subscriptions/extras_rows.h"
 
-#include <stdlib.h>
 #include <string.h>
+
+static constexpr size_t PAGE_TOKEN_BYTES = 3 * sizeof(uint64_t);
 
 bool attend_prepare(struct work *work, const char *channel_id, const char *person_id,
                     struct command command)
@@ -17,14 +19,6 @@ bool attend_prepare(struct work *work, const char *channel_id, const char *perso
     command.author_id = bytes_of_text(person_id);
     work_name_sender(work, &command);
     return work_refuse_command(work, &command) && work_prepare_command(work, &command);
-}
-
-void attend_respond_empty(struct work *work)
-{
-    if (!work_refuse_result(work)) {
-        const ProtobufCMessage response = PROTOBUF_C_MESSAGE_INIT(work->call->method->output);
-        dispatch_finish_work(work, &response);
-    }
 }
 
 bool attend_prepare_read(struct work *work, const char *channel_id, const char *reader_id)
@@ -46,14 +40,14 @@ bool page_token_parse(const char *token, struct inbox_position *out)
     return is_valid;
 }
 
-struct page_token page_token_of(const struct inbox_position *position)
+char *page_token_of(struct arena *arena, const struct inbox_position *position)
 {
     uint8_t data[PAGE_TOKEN_BYTES];
-    struct page_token token = {0};
+    char *token = arena_new(arena, 2 * sizeof(data) + 1);
     store_u64(data, position->time_ms);
     store_u64(data + 8, position->life);
     store_u64(data + 16, position->sequence);
-    hex_write(data, sizeof(data), token.text);
+    hex_write(data, sizeof(data), token);
     return token;
 }
 
@@ -70,46 +64,78 @@ bool attend_prepare_list(struct work *work, const char *reader_id, const char *p
     return attend_prepare_read(work, NULL, reader_id);
 }
 
-Raftogram__V1__Thread *thread_row_fill(struct thread_row *row, uint64_t root)
+void thread_fill(struct arena *arena, const struct thread_summary *summary, uint64_t root,
+                 Raftogram__V1__Thread *out)
 {
-    const struct thread_summary *summary = &row->summary;
-    raftogram__v1__thread__init(&row->message);
-    row->message.root_sequence = root;
-    row->message.reply_count = summary->reply_count;
-    row->message.last_sequence = summary->last_sequence;
-    row->message.last_unix_ms = summary->last_timestamp_ms;
-    row->message.is_followed = summary->is_followed;
-    row->message.unread = summary->unread;
-    row->message.n_author_ids = summary->author_count;
-    row->message.author_ids = row->authors;
+    out->root_sequence = root;
+    out->reply_count = summary->reply_count;
+    out->last_sequence = summary->last_sequence;
+    out->last_unix_ms = summary->last_timestamp_ms;
+    out->is_followed = summary->is_followed;
+    out->unread = summary->unread;
     for (size_t i = 0; i < summary->author_count; i++) {
-        row->authors[i] = row->summary.authors[i];
+        PROTO_ADD_TEXT(arena, out, author_ids, bytes_of_text(summary->authors[i]));
     }
-    return &row->message;
 }
 
 /* A string of protobuf-c ends at a NUL, so those in a text become spaces. */
-static char *copy_text(struct bytes text, size_t size_max)
+static char *copy_text(struct arena *arena, struct bytes text, size_t size_max)
 {
-    const char *data = text.data;
-    const size_t size = utf8_fit(text, size_max);
-    /* NOLINTNEXTLINE(clang-analyzer-optin.portability.UnixAPI): no text has SIZE_MAX bytes */
-    char *copy = calloc(1, size + 1);
-    for (size_t i = 0; copy != NULL && i < size; i++) {
-        copy[i] = data[i];
-        if (copy[i] == '\0') {
-            copy[i] = ' ';
+    const struct bytes copy =
+        arena_copy(arena, (struct bytes){text.data, utf8_fit(text, size_max)});
+    char *data = unconst(copy.data);
+    for (size_t i = 0; i < copy.size; i++) {
+        if (data[i] == '\0') {
+            data[i] = ' ';
         }
     }
-    return copy;
+    return data;
 }
 
-static void fill_current(const struct content *content, size_t text_bytes_max,
-                         struct current_message *out)
+/* A response has views of stored messages, so work->kept holds them until the call ends. */
+struct held_message {
+    struct held_message *next;
+    struct message_page *page;
+    struct stored_messages *rows;
+};
+
+static void release_messages(void *kept)
 {
-    Raftogram__V1__StoredMessage *message = out->message = out->rows->list[0];
+    for (struct held_message *held = kept; held != NULL; held = held->next) {
+        stored_messages_destroy(held->rows);
+        page_unref(held->page);
+    }
+}
+
+/* Returns the rows of the original and of its edit, or NULL if there is no memory. */
+static struct stored_messages *hold_rows(struct work *work, const struct content *content)
+{
+    struct held_message *held = ARENA_NEW(&work->arena, struct held_message);
+    struct held_message *first = work->kept;
+    if (first == NULL) {
+        work_keep(work, held, release_messages);
+    } else {
+        held->next = first->next;
+        first->next = held;
+    }
+    struct message_page *page = held->page = page_create(2);
+    if (page == NULL) {
+        return NULL;
+    }
+    page->messages[page->count++] = message_ref(content->original);
     if (content->edit != NULL) {
-        extras_rows_take_edit(message, out->rows->list[1]);
+        page->messages[page->count++] = message_ref(content->edit);
+    }
+    held->rows = stored_messages_create(page);
+    return held->rows;
+}
+
+static void fill_current(const struct content *content, const struct stored_messages *rows,
+                         size_t text_bytes_max, struct current_message *out)
+{
+    Raftogram__V1__StoredMessage *message = out->message = rows->list[0];
+    if (content->edit != NULL) {
+        extras_rows_take_edit(message, rows->list[1]);
     }
     const struct message *latest = content->edit != NULL ? content->edit : content->original;
     if (latest->extras_size > text_bytes_max) {
@@ -126,42 +152,22 @@ static void fill_current(const struct content *content, size_t text_bytes_max,
                                : 0);
 }
 
-int current_message_load(struct chat *chat, const struct channel_info *channel, uint64_t sequence,
+int current_message_load(struct work *work, const struct channel_info *channel, uint64_t sequence,
                          size_t text_bytes_max, struct current_message *out)
 {
     const struct channel_key key = channel_key_of(channel);
     struct content content;
-    int rc = content_read(chat, &key, sequence, &content);
+    const int rc = content_read(work->dispatch->chat, &key, sequence, &content);
     if (rc != 0) {
         return rc;
     }
-    const struct bytes editor_id = content_editor_id(&content);
-    *out = (struct current_message){
-        .text = copy_text(content_text(&content), text_bytes_max),
-        .editor_id = editor_id.size > 0 ? copy_text(editor_id, SIZE_MAX) : NULL,
-        .page = page_create(2),
-    };
-    if (out->page != NULL) {
-        out->page->messages[out->page->count++] = message_ref(content.original);
-        if (content.edit != NULL) {
-            out->page->messages[out->page->count++] = message_ref(content.edit);
-        }
-        out->rows = stored_messages_create(out->page);
-    }
-    if (out->rows == NULL || out->text == NULL || (editor_id.size > 0 && out->editor_id == NULL)) {
-        current_message_finish(out);
-        rc = ERR_NOMEM;
-    } else {
-        fill_current(&content, text_bytes_max, out);
+    const struct stored_messages *rows = hold_rows(work, &content);
+    if (rows != NULL) {
+        const struct bytes editor_id = content_editor_id(&content);
+        out->text = copy_text(&work->arena, content_text(&content), text_bytes_max);
+        out->editor_id = editor_id.size > 0 ? copy_text(&work->arena, editor_id, SIZE_MAX) : NULL;
+        fill_current(&content, rows, text_bytes_max, out);
     }
     content_finish(&content);
-    return rc;
-}
-
-void current_message_finish(struct current_message *current)
-{
-    stored_messages_destroy(current->rows);
-    page_unref(current->page);
-    free(current->text);
-    free(current->editor_id);
+    return rows != NULL ? 0 : ERR_NOMEM;
 }

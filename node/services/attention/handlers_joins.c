@@ -65,7 +65,7 @@ const struct method_row join_methods[] = {
     METHOD(LEAVE_CHANNEL, "LeaveChannel", AUTH_READ, METHOD_WRITES | METHOD_NO_ALLOWANCE,
            leave_prepare, channel_row_respond, .action = CHANNEL_LEAVE, .event = leave_event),
     METHOD(SET_CHANNEL_SETTINGS, "SetChannelSettings", AUTH_READ,
-           METHOD_WRITES | METHOD_NO_ALLOWANCE, settings_prepare, attend_respond_empty,
+           METHOD_WRITES | METHOD_NO_ALLOWANCE, settings_prepare, work_respond_empty,
            .action = CHANNEL_READ),
     METHOD(SET_CHANNEL_DEFAULT, "SetChannelDefault", AUTH_MANAGE, METHOD_WRITES | METHOD_AUDITED,
            default_prepare, channel_row_respond, .action = CHANNEL_SET_DEFAULT,

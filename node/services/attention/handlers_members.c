@@ -9,7 +9,6 @@
 #include "services/attention/attend.h"
 #include "services/attention/attention.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- changes. They depend on accounts, so the node catches up before it decides ---- */
@@ -165,54 +164,42 @@ bool attention_prepare_removal(struct work *work)
 /* The list has room for one more than a page. */
 static void respond(struct work *work, const struct joined_readers *list)
 {
-    Raftogram__V1__ChannelMember *pointers[PAGE_LIMIT_MAX];
-    Raftogram__V1__ChannelMember *rows = calloc(list->count + 1, sizeof(*rows));
-    if (rows == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
     Raftogram__V1__ListChannelMembersResponse response =
         RAFTOGRAM__V1__LIST_CHANNEL_MEMBERS_RESPONSE__INIT;
     struct bytes ids = buf_bytes(&list->ids);
     for (struct bytes id; response.n_members + 1 < list->limit && account_list_next(&ids, &id);) {
-        Raftogram__V1__ChannelMember *row = &rows[response.n_members];
-        raftogram__v1__channel_member__init(row);
+        Raftogram__V1__ChannelMember *row = PROTO_ADD(&work->arena, &response, members);
         row->user_id = unconst(id.data);
         row->first_sequence = 1;
-        pointers[response.n_members++] = row;
     }
-    response.members = pointers;
     response.has_more = list->count == list->limit;
     dispatch_finish_work(work, &response.base);
-    free(rows);
 }
 
 static void run_slice(struct reader_job *job, struct reader *thread)
 {
     struct work *work = CONTAINER_OF(job, struct work, job);
-    struct joined_readers *list = work->progress;
-    int rc = joined_readers_load(work->dispatch->chat, list);
-    if (rc == 0 && list->is_paused) {
-        work_post(work, run_slice);
-        return;
-    }
-    if (rc == 0) {
-        respond(work, list);
-    } else {
+    struct joined_readers *list = work->kept;
+    const int rc = joined_readers_load(work->dispatch->chat, list);
+    if (rc != 0) {
         work_finish_with_error(work, rc);
+    } else if (list->is_paused) {
+        work_post(work, run_slice);
+    } else {
+        respond(work, list);
     }
-    buf_finish(&list->ids);
-    free(list);
+}
+
+static void finish_list(void *kept)
+{
+    buf_finish(&((struct joined_readers *)kept)->ids);
 }
 
 void attention_list_members(struct work *work, const struct channel_info *channel)
 {
     const Raftogram__V1__ListChannelMembersRequest *request = (const void *)work->call->request;
-    struct joined_readers *list = work->progress = malloc(sizeof(*list));
-    if (list == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
+    struct joined_readers *list = ARENA_NEW(&work->arena, struct joined_readers);
+    work_keep(work, list, finish_list);
     *list = (struct joined_readers){.life = channel_info_life(channel),
                                     .after = bytes_of_text(request->after_user_id),
                                     .limit = work_clamp_limit(request->limit) + 1};

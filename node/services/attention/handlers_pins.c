@@ -26,33 +26,24 @@ static bool list_prepare(struct work *work)
     return attend_prepare_read(work, request->channel_id, "");
 }
 
-struct pin_rows {
-    size_t count;
-    struct current_message messages[ATTENTION_PINS_MAX];
-    Raftogram__V1__Pin rows[ATTENTION_PINS_MAX];
-    Raftogram__V1__Pin *list[ATTENTION_PINS_MAX];
-};
-
-static int add_row(struct chat *chat, const struct channel_info *channel, const struct pin *pin,
-                   struct pin_rows *rows)
+static int add_row(struct work *work, const struct channel_info *channel, const struct pin *pin,
+                   Raftogram__V1__ListPinsResponse *out)
 {
-    struct current_message *current = &rows->messages[rows->count];
+    struct current_message current;
     int rc = pin->sequence < channel->first_sequence
                  ? ERR_NOT_FOUND
-                 : current_message_load(chat, channel, pin->sequence, TEXT_BYTES_MAX, current);
+                 : current_message_load(work, channel, pin->sequence, TEXT_BYTES_MAX, &current);
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    Raftogram__V1__Pin *row = rows->list[rows->count] = &rows->rows[rows->count];
-    raftogram__v1__pin__init(row);
-    row->message = current->message;
-    row->text = current->text;
+    Raftogram__V1__Pin *row = PROTO_ADD(&work->arena, out, pins);
+    row->message = current.message;
+    row->text = current.text;
     row->pinned_by = unconst(pin->pinned_by.data);
-    if (current->editor_id != NULL) {
+    if (current.editor_id != NULL) {
         row->editor_case = RAFTOGRAM__V1__PIN__EDITOR_EDITOR_ID;
-        row->editor_id = current->editor_id;
+        row->editor_id = current.editor_id;
     }
-    rows->count++;
     return 0;
 }
 
@@ -64,30 +55,20 @@ static void list_read(struct work *work)
     if (!work_find_channel(work, request->channel_id, &channel)) {
         return;
     }
-    struct pin_rows rows = {0};
+    Raftogram__V1__ListPinsResponse response = RAFTOGRAM__V1__LIST_PINS_RESPONSE__INIT;
     SCOPED(buf) record = {};
     int rc =
         chat_read_record(chat, RECORD_KEY(pin_list_record, channel_info_life(&channel)), &record);
     struct bytes rest = buf_bytes(&record);
     for (struct pin pin;
-         rc == 0 && rows.count < ATTENTION_PINS_MAX && pin_list_next(&rest, &pin);) {
-        rc = add_row(chat, &channel, &pin, &rows);
+         rc == 0 && response.n_pins < ATTENTION_PINS_MAX && pin_list_next(&rest, &pin);) {
+        rc = add_row(work, &channel, &pin, &response);
     }
-    if (rc == 0) {
-        Raftogram__V1__ListPinsResponse response = RAFTOGRAM__V1__LIST_PINS_RESPONSE__INIT;
-        response.n_pins = rows.count;
-        response.pins = rows.list;
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
-    }
-    for (size_t i = 0; i < rows.count; i++) {
-        current_message_finish(&rows.messages[i]);
-    }
+    work_respond(work, rc, &response.base);
 }
 
 const struct method_row pin_methods[] = {
-    METHOD(SET_PINNED, "SetPinned", AUTH_SEND, METHOD_WRITES, set_prepare, attend_respond_empty,
+    METHOD(SET_PINNED, "SetPinned", AUTH_SEND, METHOD_WRITES, set_prepare, work_respond_empty,
            .action = CHANNEL_CURATE),
     METHOD(LIST_PINS, "ListPins", AUTH_READ, METHOD_COMPRESSIBLE, list_prepare,
            work_finish_with_outcome, list_read, .action = CHANNEL_READ),

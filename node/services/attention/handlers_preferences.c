@@ -1,6 +1,5 @@
 /* SetPreference and ListPreferences: what clients keep for the caller, on all of their devices. */
 #include "base/cluster_time.h"
-#include "base/errors.h"
 #include "chat/attention/preferences.h"
 #include "chat/import/origin.h"
 #include "dispatch/handler.h"
@@ -13,10 +12,8 @@ static bool check_logins(struct work *work)
     if (work->call->caller.principal != NULL) {
         return true;
     }
-    dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "AUTH_REQUIRED",
-                        "preferences need logins: set auth.mode to required");
-    dispatch_finish_work(work, NULL);
-    return false;
+    return work_fail(work, DISPATCH_FAILED_PRECONDITION, "AUTH_REQUIRED",
+                     "preferences need logins: set auth.mode to required");
 }
 
 static struct bytes subject_of(const struct work *work)
@@ -43,15 +40,6 @@ static bool set_prepare(struct work *work)
     return work_refuse_command(work, &command) && work_prepare_command(work, &command);
 }
 
-static void set_applied(struct work *work)
-{
-    if (!work_refuse_result(work)) {
-        Raftogram__V1__SetPreferenceResponse response =
-            RAFTOGRAM__V1__SET_PREFERENCE_RESPONSE__INIT;
-        dispatch_finish_work(work, &response.base);
-    }
-}
-
 /* ---- ListPreferences ---- */
 
 static bool list_prepare(struct work *work)
@@ -60,20 +48,17 @@ static bool list_prepare(struct work *work)
     return check_logins(work);
 }
 
-/* The row is followed by its key and its value, in one allocation. */
+struct listing {
+    struct arena *arena;
+    Raftogram__V1__ListPreferencesResponse *response;
+};
+
 static int add_row(void *context, const struct preference *preference)
 {
-    Raftogram__V1__ListPreferencesResponse *response = context;
-    Raftogram__V1__Preference *row =
-        calloc(1, sizeof(*row) + preference->key.size + 1 + preference->value.size + 1);
-    if (row == NULL) {
-        return ERR_NOMEM;
-    }
-    raftogram__v1__preference__init(row);
-    row->key = memcpy(row + 1, preference->key.data, preference->key.size);
-    row->value =
-        memcpy(row->key + preference->key.size + 1, preference->value.data, preference->value.size);
-    response->preferences[response->n_preferences++] = row;
+    const struct listing *listing = context;
+    Raftogram__V1__Preference *row = PROTO_ADD(listing->arena, listing->response, preferences);
+    row->key = arena_text(listing->arena, preference->key);
+    row->value = arena_text(listing->arena, preference->value);
     return 0;
 }
 
@@ -100,28 +85,22 @@ static int compare_rows(const void *a, const void *b)
 
 static void list_read(struct work *work)
 {
-    Raftogram__V1__Preference *rows[PREFERENCES_MAX];
     Raftogram__V1__ListPreferencesResponse response =
         RAFTOGRAM__V1__LIST_PREFERENCES_RESPONSE__INIT;
-    response.preferences = rows;
-    int rc = chat_walk_preferences(work->dispatch->chat, subject_of(work), add_row, &response);
+    int rc = chat_walk_preferences(work->dispatch->chat, subject_of(work), add_row,
+                                   &(struct listing){&work->arena, &response});
     for (size_t i = 0; rc == 0 && i < response.n_preferences; i++) {
-        rc = resolve_marks(work, rows[i]);
+        rc = resolve_marks(work, response.preferences[i]);
     }
-    if (rc == 0) {
-        qsort((void *)rows, response.n_preferences, sizeof(Raftogram__V1__Preference *),
-              compare_rows);
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
+    if (response.n_preferences > 0) {
+        qsort((void *)response.preferences, response.n_preferences, sizeof(void *), compare_rows);
     }
-    for (size_t i = 0; i < response.n_preferences; i++) {
-        free(rows[i]);
-    }
+    work_respond(work, rc, &response.base);
 }
 
 const struct method_row preference_methods[] = {
-    METHOD(SET_PREFERENCE, "SetPreference", ANY_CALLER, METHOD_WRITES, set_prepare, set_applied),
+    METHOD(SET_PREFERENCE, "SetPreference", ANY_CALLER, METHOD_WRITES, set_prepare,
+           work_respond_empty),
     METHOD(LIST_PREFERENCES, "ListPreferences", ANY_CALLER, 0, list_prepare,
            work_finish_with_outcome, list_read),
     {0},

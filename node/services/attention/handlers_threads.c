@@ -3,8 +3,6 @@
 #include "chat/attention/attention_queries.h"
 #include "services/attention/attend.h"
 
-#include <stdlib.h>
-
 static bool read_thread_prepare(struct work *work)
 {
     const Raftogram__V1__ReadThreadRequest *request = (const void *)work->call->request;
@@ -55,29 +53,20 @@ static void get_threads_read(struct work *work)
     if (!work_find_channel(work, request->channel_id, &channel)) {
         return;
     }
-    Raftogram__V1__Thread *list[PAGE_LIMIT_MAX];
     Raftogram__V1__GetThreadsResponse response = RAFTOGRAM__V1__GET_THREADS_RESPONSE__INIT;
-    struct thread_row *rows = malloc(request->n_root_sequences * sizeof(*rows));
     struct chat_reader reader;
     size_t scanned = 0;
-    int rc = rows == NULL
-                 ? ERR_NOMEM
-                 : chat_find_reader(chat, bytes_of_text(request->reader_id), false, &reader);
+    int rc = chat_find_reader(chat, bytes_of_text(request->reader_id), false, &reader);
     for (size_t i = 0; rc == 0 && i < request->n_root_sequences; i++) {
-        struct thread_row *row = &rows[response.n_threads];
+        struct thread_summary summary;
         rc = chat_summarize_thread(chat, &channel, request->root_sequences[i],
-                                   reader.id.size > 0 ? &reader : NULL, &scanned, &row->summary);
-        if (rc == 0 && row->summary.exists) {
-            list[response.n_threads++] = thread_row_fill(row, request->root_sequences[i]);
+                                   reader.id.size > 0 ? &reader : NULL, &scanned, &summary);
+        if (rc == 0 && summary.exists) {
+            thread_fill(&work->arena, &summary, request->root_sequences[i],
+                        PROTO_ADD(&work->arena, &response, threads));
         }
     }
-    response.threads = list;
-    if (rc == 0) {
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
-    }
-    free(rows);
+    work_respond(work, rc, &response.base);
 }
 
 static bool follow_prepare(struct work *work)
@@ -99,6 +88,6 @@ const struct method_row thread_methods[] = {
     METHOD(GET_THREADS, "GetThreads", AUTH_READ, METHOD_COMPRESSIBLE, get_threads_prepare,
            work_finish_with_outcome, get_threads_read, .action = CHANNEL_READ),
     METHOD(FOLLOW_THREAD, "FollowThread", AUTH_READ, METHOD_WRITES, follow_prepare,
-           attend_respond_empty, .action = CHANNEL_READ),
+           work_respond_empty, .action = CHANNEL_READ),
     {0},
 };
