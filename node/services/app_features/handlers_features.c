@@ -1,11 +1,9 @@
 /* SetAppFeatures and ListApps. */
-#include "base/errors.h"
-#include "base/unconst.h"
 #include "chat/app_features/features.h"
 #include "chat/apps/extras.h"
 #include "chat/records/record_queries.h"
+#include "dispatch/login/account_fields.h"
 #include "raftogram/v1/apps.pb-c.h"
-#include "services/accounts/accounts.h"
 #include "services/apps/apps.h"
 
 #include <stdlib.h>
@@ -151,66 +149,41 @@ static bool set_event(const struct command *command, struct admin_event *out)
 
 /* ---- ListApps ---- */
 
-struct app_row {
-    Raftogram__V1__App app;
-    Raftogram__V1__AppFeatures features;
-    Raftogram__V1__Shortcut shortcuts[APP_SHORTCUTS_MAX];
-    Raftogram__V1__Shortcut *shortcut_list[APP_SHORTCUTS_MAX];
-    Raftogram__V1__SuggestedPrompt prompts[APP_PROMPTS_MAX];
-    Raftogram__V1__SuggestedPrompt *prompt_list[APP_PROMPTS_MAX];
-    char *events[APP_EVENTS_MAX + APP_MUTED_EVENTS_MAX];
-    char *muted_events[APP_EVENTS_MAX + APP_MUTED_EVENTS_MAX];
-    struct buf record;
-    struct buf description;
-};
-
-static int load_row(struct chat *chat, char *bot_id, struct app_row *row)
+static int fill_features(struct work *work, const char *bot_id, Raftogram__V1__AppFeatures *out)
 {
+    struct arena *arena = &work->arena;
+    SCOPED(buf) record = {};
     struct app_features stored;
-    const int rc =
-        CHAT_READ(chat, &row->record, &stored, app_features_record, bytes_of_text(bot_id));
+    const int rc = CHAT_READ(work->dispatch->chat, &record, &stored, app_features_record,
+                             bytes_of_text(bot_id));
     if (rc != 0) {
         return rc;
     }
-    Raftogram__V1__AppFeatures *features = &row->features;
-    raftogram__v1__app__init(&row->app);
-    raftogram__v1__app_features__init(features);
-    row->app.bot_id = bot_id;
-    row->app.features = features;
-    features->has_home = stored.has_home != 0;
-    features->is_assistant = stored.is_assistant != 0;
-    account_list_add(&row->description, stored.description);
-    features->description = (char *)row->description.data;
-    features->shortcuts = row->shortcut_list;
-    features->prompts = row->prompt_list;
+    out->has_home = stored.has_home != 0;
+    out->is_assistant = stored.is_assistant != 0;
+    out->description = arena_text(arena, stored.description);
     for (struct app_shortcut each; app_shortcut_next(&stored.shortcuts, &each);) {
-        Raftogram__V1__Shortcut *shortcut = &row->shortcuts[features->n_shortcuts];
-        raftogram__v1__shortcut__init(shortcut);
-        shortcut->callback_id = unconst(each.callback_id.data);
-        shortcut->name = unconst(each.name.data);
-        shortcut->description = unconst(each.description.data);
+        Raftogram__V1__Shortcut *shortcut = PROTO_ADD(arena, out, shortcuts);
+        shortcut->callback_id = arena_text(arena, each.callback_id);
+        shortcut->name = arena_text(arena, each.name);
+        shortcut->description = arena_text(arena, each.description);
         shortcut->is_for_message = each.is_for_message;
-        features->shortcuts[features->n_shortcuts++] = shortcut;
     }
     for (struct bytes title, message; account_list_next(&stored.prompts, &title) &&
                                       account_list_next(&stored.prompts, &message);) {
-        Raftogram__V1__SuggestedPrompt *prompt = &row->prompts[features->n_prompts];
-        raftogram__v1__suggested_prompt__init(prompt);
-        prompt->title = unconst(title.data);
-        prompt->message = unconst(message.data);
-        features->prompts[features->n_prompts++] = prompt;
+        Raftogram__V1__SuggestedPrompt *prompt = PROTO_ADD(arena, out, prompts);
+        prompt->title = arena_text(arena, title);
+        prompt->message = arena_text(arena, message);
     }
-    features->events = row->events;
-    features->muted_events = row->muted_events;
     for (struct bytes name; account_list_next(&stored.events, &name);) {
-        char *text = unconst(name.data);
+        char *text = arena_text(arena, name);
         if (text[0] == APP_MUTED_SIGN) {
-            features->muted_events[features->n_muted_events++] = text + 1;
+            PROTO_ADD_VALUE(arena, out, muted_events, text + 1);
         } else {
-            features->events[features->n_events++] = text;
+            PROTO_ADD_VALUE(arena, out, events, text);
         }
     }
-    return buf_failed(&row->description) ? ERR_NOMEM : 0;
+    return 0;
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -221,34 +194,17 @@ static int compare_ids(const void *a, const void *b)
 
 static void respond_list(struct work *work, const struct app_listing *listing)
 {
-    Raftogram__V1__App *apps[APPS_MAX];
-    struct app_row *rows = calloc(listing->usable_count + 1, sizeof(*rows));
-    int rc = rows != NULL ? 0 : ERR_NOMEM;
-    size_t count = 0;
-    for (; rc == 0 && count < listing->usable_count; count++) {
-        rc = load_row(work->dispatch->chat, listing->ids[count], &rows[count]);
-        apps[count] = &rows[count].app;
+    Raftogram__V1__ListAppsResponse response = RAFTOGRAM__V1__LIST_APPS_RESPONSE__INIT;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < listing->usable_count; i++) {
+        Raftogram__V1__App *app = PROTO_ADD(&work->arena, &response, apps);
+        app->bot_id = listing->ids[i];
+        rc = fill_features(work, app->bot_id, PROTO_SET(&work->arena, app, features));
     }
-    if (rc == 0) {
-        Raftogram__V1__ListAppsResponse response = RAFTOGRAM__V1__LIST_APPS_RESPONSE__INIT;
-        qsort((void *)apps, count, sizeof(void *), compare_ids);
-        response.n_apps = count;
-        response.apps = apps;
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
+    if (response.n_apps > 0) {
+        qsort((void *)response.apps, response.n_apps, sizeof(void *), compare_ids);
     }
-    for (size_t i = 0; i < count; i++) {
-        buf_finish(&rows[i].record);
-        buf_finish(&rows[i].description);
-    }
-    free(rows);
-}
-
-static bool list_prepare(struct work *work)
-{
-    work->request.kind = NODE_REQUEST_READ;
-    return accounts_check_enabled(work);
+    work_respond(work, rc, &response.base);
 }
 
 static void list_read(struct work *work)
@@ -260,6 +216,7 @@ const struct method_row app_features_methods[] = {
     METHOD(SET_APP_FEATURES, "SetAppFeatures", AUTH_USERS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_FOR_APPS, set_prepare, set_applied,
            .event = set_event, .activity = "Setting up a bot"),
-    METHOD(LIST_APPS, "ListApps", ANY_CALLER, 0, list_prepare, work_finish_with_outcome, list_read),
+    METHOD(LIST_APPS, "ListApps", ANY_CALLER, 0, accounts_prepare_read, work_finish_with_outcome,
+           list_read),
     {0},
 };

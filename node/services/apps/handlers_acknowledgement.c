@@ -111,7 +111,7 @@ static void get_read(struct work *work)
     if (!work_find_channel(work, request->channel_id, &channel)) {
         return;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct bytes bot_id = {0};
     bool is_acknowledged = false;
     uint64_t time_ms = 0;
@@ -121,18 +121,14 @@ static void get_read(struct work *work)
         rc = ask_positions(work->dispatch, channel_info_life(&channel), bot_id, request->sequence,
                            time_ms, &is_acknowledged);
     }
-    buf_finish(&memory);
     if (rc == ERR_NOT_FOUND || rc == ERR_TRIMMED) {
-        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "TARGET_NOT_FOUND",
-                            "that message is no command or press of yours");
-        dispatch_finish_work(work, NULL);
-    } else if (rc != 0) {
-        work_finish_with_error(work, rc);
+        work_fail(work, DISPATCH_NOT_FOUND, "TARGET_NOT_FOUND",
+                  "that message is no command or press of yours");
     } else {
         Raftogram__V1__GetInteractionResponse response =
             RAFTOGRAM__V1__GET_INTERACTION_RESPONSE__INIT;
         response.is_acknowledged = is_acknowledged;
-        dispatch_finish_work(work, &response.base);
+        work_respond(work, rc, &response.base);
     }
 }
 

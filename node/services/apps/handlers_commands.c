@@ -1,12 +1,11 @@
 /* SetCommands and ListCommands. */
-#include "base/errors.h"
 #include "base/hex.h"
 #include "base/random.h"
 #include "base/unconst.h"
 #include "chat/apps/app.h"
 #include "chat/apps/reserved.h"
 #include "chat/records/record_queries.h"
-#include "services/accounts/accounts.h"
+#include "dispatch/login/account_fields.h"
 #include "services/apps/apps.h"
 #include "services/apps/listing.h"
 
@@ -152,7 +151,6 @@ static void end_trial(struct reader_job *job, struct reader *reader)
     struct chat *chat = work->dispatch->chat;
     SCOPED(buf) holder = {};
     size_t at = 0;
-    (void)reader;
     while (at < request->n_commands &&
            chat_find_command(chat, bytes_of_text(request->commands[at]->name), &holder) != 0) {
         at++;
@@ -184,9 +182,8 @@ static void set_applied(struct work *work)
         refuse_taken(work, name.data, holder.data);
     } else if (is_trial(work)) {
         work_post(work, end_trial);
-    } else if (!work_refuse_result(work)) {
-        Raftogram__V1__SetCommandsResponse response = RAFTOGRAM__V1__SET_COMMANDS_RESPONSE__INIT;
-        dispatch_finish_work(work, &response.base);
+    } else {
+        work_respond_empty(work);
     }
 }
 
@@ -218,44 +215,26 @@ enum node_outcome apps_check_change(const struct leader_check *leader,
 static void respond_list(struct work *work, const struct app_listing *listing)
 {
     const Raftogram__V1__ListCommandsRequest *request = (const void *)work->call->request;
-    Raftogram__V1__AppList apps = RAFTOGRAM__V1__APP_LIST__INIT;
-    apps.n_bot_ids = listing->visible_count;
-    apps.bot_ids = (char **)unconst((const void *)listing->ids);
-    const size_t capacity = listing->usable_count * APP_COMMANDS_MAX + 1;
     Raftogram__V1__ListCommandsResponse response = RAFTOGRAM__V1__LIST_COMMANDS_RESPONSE__INIT;
     if (request->with_apps) {
-        response.listing_case = RAFTOGRAM__V1__LIST_COMMANDS_RESPONSE__LISTING_APPS;
-        response.apps = &apps;
+        Raftogram__V1__AppList *apps = PROTO_SET(&work->arena, &response, apps);
+        apps->n_bot_ids = listing->visible_count;
+        apps->bot_ids = (char **)unconst((const void *)listing->ids);
     }
-    Raftogram__V1__Command *rows = calloc(capacity, sizeof(*rows));
-    response.commands = (Raftogram__V1__Command **)calloc(capacity, sizeof(void *));
-    const bool has_memory = rows != NULL && response.commands != NULL;
-    for (size_t i = 0; has_memory && i < listing->usable_count; i++) {
+    for (size_t i = 0; i < listing->usable_count; i++) {
         struct bytes list = CONTAINER_OF(listing->ids[i], struct listed_app, id)->app.commands;
         for (struct app_command command; app_command_next(&list, &command);) {
-            Raftogram__V1__Command *row = &rows[response.n_commands];
-            raftogram__v1__command__init(row);
+            Raftogram__V1__Command *row = PROTO_ADD(&work->arena, &response, commands);
             row->name = unconst(command.name.data);
             row->hint = unconst(command.hint.data);
             row->description = unconst(command.description.data);
             row->bot_id = listing->ids[i];
-            response.commands[response.n_commands++] = row;
         }
     }
-    if (has_memory) {
+    if (response.n_commands > 0) {
         qsort((void *)response.commands, response.n_commands, sizeof(void *), compare_names);
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, ERR_NOMEM);
     }
-    free((void *)response.commands);
-    free(rows);
-}
-
-static bool list_prepare(struct work *work)
-{
-    work->request.kind = NODE_REQUEST_READ;
-    return accounts_check_enabled(work);
+    dispatch_finish_work(work, &response.base);
 }
 
 static void list_read(struct work *work)
@@ -268,7 +247,7 @@ const struct method_row apps_command_methods[] = {
            METHOD_WRITES | METHOD_AUDITED | METHOD_FOR_APPS, set_prepare, set_applied,
            .request_size = DISPATCH_REQUEST_LARGE, .event = set_event,
            .activity = "Setting up a bot"),
-    METHOD(LIST_COMMANDS, "ListCommands", ANY_CALLER, 0, list_prepare, work_finish_with_outcome,
-           list_read),
+    METHOD(LIST_COMMANDS, "ListCommands", ANY_CALLER, 0, accounts_prepare_read,
+           work_finish_with_outcome, list_read),
     {0},
 };

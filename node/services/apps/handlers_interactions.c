@@ -1,5 +1,4 @@
 /* RunCommand and PressButton. Apply finds the bot and the button, as of the command's entry. */
-#include "base/errors.h"
 #include "base/hex.h"
 #include "base/random.h"
 #include "chat/apps/app.h"
@@ -16,10 +15,8 @@ bool interactions_check_request(struct work *work, const char *channel_id,
                                 const char *client_message_id)
 {
     if (work->call->caller.principal == NULL) {
-        dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "AUTH_REQUIRED",
-                            "commands and buttons need logins: set auth.mode to required");
-        dispatch_finish_work(work, NULL);
-        return false;
+        return work_fail(work, DISPATCH_FAILED_PRECONDITION, "AUTH_REQUIRED",
+                         "commands and buttons need logins: set auth.mode to required");
     }
     const struct command message = {.kind = COMMAND_SEND_MESSAGE,
                                     .channel_id =
@@ -58,13 +55,8 @@ bool interactions_prepare(struct work *work, struct interaction interaction)
     if (interaction.command.size > 0 || interaction.bot_id.size > 0) {
         contacts_expect_search(work);
     }
-    bool is_prepared = false;
-    if (buf_failed(&value)) {
-        work_finish_with_error(work, ERR_NOMEM);
-    } else {
-        is_prepared = work_prepare_command(work, &command);
-    }
-    return is_prepared;
+    work->command.failed |= buf_failed(&value);
+    return work_prepare_command(work, &command);
 }
 
 static bool run_command_prepare(struct work *work)
@@ -122,12 +114,8 @@ void interactions_respond(struct work *work)
         return;
     }
     const struct command_result *result = &work->request.result;
-    char id[COMMAND_ID_BYTES_MAX + 1] = "";
-    if (result->channel_id.size > 0) {
-        memcpy(id, result->channel_id.data, result->channel_id.size);
-    }
     Raftogram__V1__InteractionResponse response = RAFTOGRAM__V1__INTERACTION_RESPONSE__INIT;
-    response.channel_id = id;
+    response.channel_id = arena_text(&work->arena, result->channel_id);
     response.sequence = result->sequence;
     dispatch_finish_work(work, &response.base);
 }

@@ -13,37 +13,23 @@
 #include "raftogram/v1/apps.pb-c.h"
 #include "services/assistants/assistants.h"
 
-#include <stdlib.h>
 #include <sys/param.h>
 
 #define ROOTS_MAX 50
 
-struct prompt_rows {
-    Raftogram__V1__SuggestedPrompts row;
-    Raftogram__V1__SuggestedPrompt items[ASSISTANT_PROMPTS_MAX];
-    Raftogram__V1__SuggestedPrompt *list[ASSISTANT_PROMPTS_MAX];
-};
-
-struct thread_row {
-    Raftogram__V1__AssistantThread row;
-    Raftogram__V1__AssistantStatus status;
-    char *loading[ASSISTANT_LOADING_MAX];
-    struct prompt_rows prompts;
-    struct buf value;
-    struct buf texts;
-};
-
 struct reading {
+    /* Not the call's, which would grow whenever a waiting call reads again. */
+    struct arena arena;
     Raftogram__V1__GetAssistantThreadsResponse response;
     struct channel_info channel;
     uint64_t now_ms;
     uint64_t wait_ms; /* no status expires before */
-    struct buf assistant_id;
-    struct buf defaults;
-    struct prompt_rows default_rows;
-    Raftogram__V1__AssistantThread *list[ROOTS_MAX];
-    struct thread_row rows[];
 };
+
+static void reading_finish(struct reading *reading)
+{
+    arena_finish(&reading->arena);
+}
 
 int assistants_find(struct chat *chat, const struct channel_info *channel, struct bytes user_id,
                     struct buf *id, struct buf *prompts)
@@ -96,54 +82,48 @@ static char *take_text(struct bytes *list)
     return unconst(text.data);
 }
 
-static Raftogram__V1__SuggestedPrompts *fill_prompts(struct prompt_rows *rows, const char *title,
-                                                     struct bytes list)
+static void fill_prompts(struct arena *arena, struct bytes list,
+                         Raftogram__V1__SuggestedPrompts *out)
 {
-    raftogram__v1__suggested_prompts__init(&rows->row);
-    rows->row.title = unconst(title);
-    rows->row.prompts = rows->list;
-    for (size_t i = 0; list.size > 0 && i < ASSISTANT_PROMPTS_MAX; i++) {
-        raftogram__v1__suggested_prompt__init(&rows->items[i]);
-        rows->items[i].title = take_text(&list);
-        rows->items[i].message = take_text(&list);
-        rows->list[rows->row.n_prompts++] = &rows->items[i];
+    while (list.size > 0 && out->n_prompts < ASSISTANT_PROMPTS_MAX) {
+        Raftogram__V1__SuggestedPrompt *prompt = PROTO_ADD(arena, out, prompts);
+        prompt->title = take_text(&list);
+        prompt->message = take_text(&list);
     }
-    return &rows->row;
 }
 
-static int add_row(struct reading *reading, uint64_t root, struct thread_row *out)
+static int add_row(struct reading *reading, uint64_t root, struct bytes record)
 {
+    struct arena *arena = &reading->arena;
     struct assistant_thread thread;
-    if (RECORD_DECODE(assistant_thread_record, buf_bytes(&out->value), &thread) != 0) {
+    record = arena_copy(arena, record);
+    if (arena->has_failed) {
+        return ERR_NOMEM;
+    }
+    if (RECORD_DECODE(assistant_thread_record, record, &thread) != 0) {
         return ERR_CORRUPT;
     }
-    account_list_add(&out->texts, root != 0 ? thread.bot_id : buf_bytes(&reading->assistant_id));
-    account_list_add(&out->texts, thread.title);
-    struct bytes texts = buf_bytes(&out->texts);
-    raftogram__v1__assistant_thread__init(&out->row);
-    out->row.root_sequence = root;
-    out->row.bot_id = take_text(&texts);
-    out->row.title = take_text(&texts);
+    Raftogram__V1__AssistantThread *row = PROTO_ADD(arena, &reading->response, threads);
+    row->root_sequence = root;
+    row->bot_id = root != 0 ? arena_text(arena, thread.bot_id) : reading->response.assistant_id;
+    row->title = arena_text(arena, thread.title);
     const uint64_t expires_ms = thread.status_ms + ASSISTANT_STATUS_MS;
     if (thread.status.size > 0 && reading->now_ms < expires_ms) {
         reading->wait_ms = MIN(reading->wait_ms, expires_ms - reading->now_ms);
-        raftogram__v1__assistant_status__init(&out->status);
-        out->row.status = &out->status;
-        out->status.text = take_text(&thread.status);
-        out->status.loading_messages = out->loading;
-        while (thread.status.size > 0 && out->status.n_loading_messages < ASSISTANT_LOADING_MAX) {
-            out->loading[out->status.n_loading_messages++] = take_text(&thread.status);
+        Raftogram__V1__AssistantStatus *status = PROTO_SET(arena, row, status);
+        status->text = take_text(&thread.status);
+        while (thread.status.size > 0 && status->n_loading_messages < ASSISTANT_LOADING_MAX) {
+            PROTO_ADD_VALUE(arena, status, loading_messages, take_text(&thread.status));
         }
     }
     if (thread.prompts.size > 0) {
-        const char *title = take_text(&thread.prompts);
-        out->row.suggested = fill_prompts(&out->prompts, title, thread.prompts);
+        Raftogram__V1__SuggestedPrompts *suggested = PROTO_SET(arena, row, suggested);
+        suggested->title = take_text(&thread.prompts);
+        fill_prompts(arena, thread.prompts, suggested);
     }
-    reading->list[reading->response.n_threads++] = &out->row;
-    reading->response.version =
-        checksum64_seed(reading->response.version + 2 * root + (out->row.status != NULL),
-                        out->value.data, out->value.size);
-    return buf_failed(&out->texts) ? ERR_NOMEM : 0;
+    reading->response.version = checksum64_seed(
+        reading->response.version + 2 * root + (row->status != NULL), record.data, record.size);
+    return 0;
 }
 
 static int read_rows(struct work *work, struct reading *reading)
@@ -153,73 +133,55 @@ static int read_rows(struct work *work, struct reading *reading)
     const struct channel_info *channel = &reading->channel;
     const uint64_t life = channel_info_life(channel);
     Raftogram__V1__GetAssistantThreadsResponse *response = &reading->response;
+    struct arena *arena = &reading->arena;
+    SCOPED(buf) assistant_id = {}, defaults = {};
     int rc = assistants_find(work->dispatch->chat, channel,
-                             bytes_of_text(caller != NULL ? caller->subject : ""),
-                             &reading->assistant_id, &reading->defaults);
+                             bytes_of_text(caller != NULL ? caller->subject : ""), &assistant_id,
+                             &defaults);
     if (rc == 0) {
-        response->assistant_id = unconst(buf_text(&reading->assistant_id));
-        response->suggested =
-            fill_prompts(&reading->default_rows, "", buf_bytes(&reading->defaults));
+        response->assistant_id = arena_text(arena, buf_bytes(&assistant_id));
+        fill_prompts(arena, arena_copy(arena, buf_bytes(&defaults)),
+                     PROTO_SET(arena, response, suggested));
     }
-    response->version = checksum64_seed(rc == 0, reading->defaults.data, reading->defaults.size);
+    response->version = checksum64_seed(rc == 0, defaults.data, defaults.size);
     rc = rc == ERR_NOT_FOUND ? 0 : rc;
     for (size_t i = 0; rc == 0 && i < request->n_root_sequences; i++) {
         const uint64_t root = request->root_sequences[i];
-        struct thread_row *row = &reading->rows[i];
+        SCOPED(buf) record = {};
         if (root == 0 || (root >= channel->first_sequence && root <= channel->last_sequence)) {
             rc = chat_read_record(work->dispatch->chat,
                                   root != 0
                                       ? RECORD_KEY(assistant_thread_record, life, root)
                                       : RECORD_KEY(assistant_channel_record, life, channel->member),
-                                  &row->value);
+                                  &record);
         }
-        rc = rc == 0 && row->value.size > 0 ? add_row(reading, root, row) : rc;
+        rc = rc == 0 && record.size > 0 ? add_row(reading, root, buf_bytes(&record)) : rc;
     }
-    return rc;
+    return rc == 0 && arena->has_failed ? ERR_NOMEM : rc;
 }
 
-static void respond(struct work *work, struct reading *reading)
+static void get_threads(struct work *work)
 {
     const Raftogram__V1__GetAssistantThreadsRequest *request = (const void *)work->call->request;
-    const int rc = read_rows(work, reading);
+    SCOPED(reading) reading = {.now_ms = (uint64_t)cluster_time_ms(), .wait_ms = request->wait_ms};
+    raftogram__v1__get_assistant_threads_response__init(&reading.response);
+    if (!work_find_channel(work, request->channel_id, &reading.channel)) {
+        return;
+    }
+    const int rc = read_rows(work, &reading);
     if (rc != 0) {
         work_finish_with_error(work, rc);
         return;
     }
     /* A change may have followed the caller's removal from the channel. */
     const bool is_done =
-        reading->response.version != request->after_version
-            ? work_find_channel(work, request->channel_id, &reading->channel)
-            : !work_wait(work, assistants_topic(channel_info_life(&reading->channel)),
-                         (uint32_t)reading->wait_ms);
+        reading.response.version != request->after_version
+            ? work_find_channel(work, request->channel_id, &reading.channel)
+            : !work_wait(work, assistants_topic(channel_info_life(&reading.channel)),
+                         (uint32_t)reading.wait_ms);
     if (is_done) {
-        dispatch_finish_work(work, &reading->response.base);
+        dispatch_finish_work(work, &reading.response.base);
     }
-}
-
-static void get_threads(struct work *work)
-{
-    const Raftogram__V1__GetAssistantThreadsRequest *request = (const void *)work->call->request;
-    const size_t count = request->n_root_sequences;
-    struct reading *reading = calloc(1, sizeof(*reading) + count * sizeof(reading->rows[0]));
-    if (reading == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
-    raftogram__v1__get_assistant_threads_response__init(&reading->response);
-    reading->response.threads = reading->list;
-    reading->now_ms = (uint64_t)cluster_time_ms();
-    reading->wait_ms = request->wait_ms;
-    if (work_find_channel(work, request->channel_id, &reading->channel)) {
-        respond(work, reading);
-    }
-    for (size_t i = 0; i < count; i++) {
-        buf_finish(&reading->rows[i].value);
-        buf_finish(&reading->rows[i].texts);
-    }
-    buf_finish(&reading->assistant_id);
-    buf_finish(&reading->defaults);
-    free(reading);
 }
 
 static bool get_prepare(struct work *work)

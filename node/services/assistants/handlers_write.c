@@ -32,7 +32,7 @@ static bool prepare_change(struct work *work, const char *channel_id,
     if (error != NULL) {
         return work_refuse_field(work, "INVALID_FIELD", error);
     }
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     change.user_id =
         bytes_of_text(caller != NULL && caller->standing.has_account ? caller->subject : "");
     change.channel_id = bytes_of_text(channel_id);
@@ -42,7 +42,6 @@ static bool prepare_change(struct work *work, const char *channel_id,
     work_name_sender(work, &command);
     command_encode(&command, &work->command);
     work->command.failed |= buf_failed(&value);
-    buf_finish(&value);
     work->expected_rows = ROWS;
     work->start = submit_for_account;
     return work_prepare_encoded(work);
@@ -137,19 +136,10 @@ static bool set_prepare(struct work *work)
     return prepare_change(work, request->channel_id, change);
 }
 
-static void set_applied(struct work *work)
-{
-    const Raftogram__V1__SetAssistantThreadResponse response =
-        RAFTOGRAM__V1__SET_ASSISTANT_THREAD_RESPONSE__INIT;
-    if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, &response.base);
-    }
-}
-
 const struct method_row assistant_write_methods[] = {
     METHOD(START_ASSISTANT_THREAD, "StartAssistantThread", AUTH_SEND, METHOD_WRITES, start_prepare,
            start_applied, .action = CHANNEL_WRITE, .activity = "Using an app"),
     METHOD(SET_ASSISTANT_THREAD, "SetAssistantThread", AUTH_SEND, METHOD_WRITES, set_prepare,
-           set_applied, .action = CHANNEL_WRITE),
+           work_respond_empty, .action = CHANNEL_WRITE),
     {0},
 };

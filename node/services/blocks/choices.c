@@ -128,14 +128,13 @@ static int check_choice(void *context, const struct blocks_choice *choice)
 static int check(struct chooser *chooser, const json_t *root, struct bytes text,
                  const struct blocks_element *used, bool is_submission)
 {
-    json_t *given = NULL;
+    json_auto_t *given = NULL;
     chooser->error.text = "it must be a JSON object of at most 64 KiB";
     int rc = text.size <= BLOCKS_VALUES_BYTES_MAX ? blocks_parse(text, &given) : ERR_INVALID;
     if (rc != 0) {
         return rc;
     }
     rc = blocks_check_values(root, given, used, is_submission, &chooser->values, &chooser->error);
-    json_decref(given);
     if (rc != 0) {
         return rc;
     }

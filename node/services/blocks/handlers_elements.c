@@ -9,8 +9,6 @@
 #include "services/blocks/choices.h"
 #include "services/blocks/versions.h"
 
-#include <stdlib.h>
-
 static struct interaction interaction_of(const struct work *work, uint64_t edit_sequence)
 {
     const Raftogram__V1__UseElementRequest *request = (const void *)work->call->request;
@@ -29,15 +27,14 @@ static struct interaction interaction_of(const struct work *work, uint64_t edit_
 static void refuse_unless_repeated(struct work *work, const struct dispatch_status *status)
 {
     const struct interaction probe = interaction_of(work, INTERACTION_NO_VERSION);
-    const bool may_be_repeat = probe.client_message_id.size > 0;
-    struct dispatch_status *kept = may_be_repeat ? malloc(sizeof(*kept)) : NULL;
-    if (kept == NULL) {
+    if (probe.client_message_id.size == 0) {
         work->call->status = *status;
         dispatch_finish_work(work, NULL);
         return;
     }
-    *kept = *status;
-    work_keep(work, kept, free);
+    struct dispatch_status *refusal = work->progress =
+        ARENA_NEW(&work->arena, struct dispatch_status);
+    *refusal = *status;
     if (interactions_prepare(work, probe)) {
         work_submit(work);
     }
@@ -46,13 +43,12 @@ static void refuse_unless_repeated(struct work *work, const struct dispatch_stat
 static void write_details(const struct element_search *search, json_t *values, struct buf *out)
 {
     const struct blocks_element *element = &search->element;
-    json_t *details = json_pack("{ss,sI,sO,so,so}", "block_id", element->block_id, "attachment_id",
-                                (json_int_t)element->attachment_id, "values", values, "action",
-                                blocks_action_json(element, values), "state",
-                                blocks_state_json(search->layout, values));
+    json_auto_t *details = json_pack("{ss,sI,sO,so,so}", "block_id", element->block_id,
+                                     "attachment_id", (json_int_t)element->attachment_id, "values",
+                                     values, "action", blocks_action_json(element, values), "state",
+                                     blocks_state_json(search->layout, values));
     (void)json_object_del(values, "");
     json_append_value(out, details);
-    json_decref(details);
 }
 
 static void propose(struct work *work, const struct element_search *search, json_t *values)
@@ -79,7 +75,6 @@ static void check_element(struct reader_job *job, struct reader *reader)
     struct work *work = CONTAINER_OF(job, struct work, job);
     const Raftogram__V1__UseElementRequest *request = (const void *)work->call->request;
     struct channel_info channel;
-    (void)reader;
     if (!work_confirm_caller(work) || !work_find_channel(work, request->channel_id, &channel)) {
         return;
     }
@@ -90,7 +85,7 @@ static void check_element(struct reader_job *job, struct reader *reader)
                                     .action_id = request->action_id,
                                     .now_ms = cluster_time_ms()};
     struct dispatch_status status = {0};
-    json_t *values = NULL;
+    json_auto_t *values = NULL;
     const int rc = versions_find_element(&search);
     if (rc != 0 && rc != ERR_NOT_FOUND) {
         work_finish_with_error(work, rc);
@@ -104,7 +99,6 @@ static void check_element(struct reader_job *job, struct reader *reader)
     } else {
         propose(work, &search, values);
     }
-    json_decref(values);
     json_decref(search.layout);
 }
 
@@ -121,7 +115,7 @@ static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status
 
 static void use_element_start(struct work *work)
 {
-    work_keep(work, NULL, free);
+    work->progress = NULL;
     work->catch_up.done = on_caught_up;
     if (!catch_up_await(work->dispatch, &work->catch_up)) {
         work->request.outcome = NODE_OVERLOADED;
@@ -149,7 +143,7 @@ static bool use_element_prepare(struct work *work)
 
 static void use_element_applied(struct work *work)
 {
-    const struct dispatch_status *refusal = work->kept;
+    const struct dispatch_status *refusal = work->progress;
     if (refusal != NULL && work->request.outcome == NODE_OK &&
         work->request.result.outcome == COMMAND_ELEMENT_NOT_FOUND) {
         work->call->status = *refusal;

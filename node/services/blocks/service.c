@@ -47,7 +47,7 @@ static int copy_version(struct message *version, ProtobufCMessage **out)
     }
     page->messages[page->count++] = message_ref(version);
     struct stored_messages *rows = stored_messages_create(page);
-    struct buf packed = {0};
+    SCOPED(buf) packed = {};
     int rc = ERR_NOMEM;
     if (rows != NULL) {
         json_pack_protobuf(&rows->list[0]->base, &packed);
@@ -55,7 +55,6 @@ static int copy_version(struct message *version, ProtobufCMessage **out)
                  ? ERR_NOMEM
                  : json_unpack_protobuf(rows->list[0]->base.descriptor, buf_bytes(&packed), out);
     }
-    buf_finish(&packed);
     stored_messages_destroy(rows);
     page_unref(page);
     return rc;

@@ -76,17 +76,13 @@ static int is_successor(void *context, const struct blocks_element *element)
 
 static int find_replaced(struct element_search *search)
 {
-    json_t *latest = json_incref(search->layout);
+    json_auto_t *latest = json_incref(search->layout);
     SCOPED(buf) edits = {};
     int rc = content_list_edits(search->chat, &search->channel, search->sequence, &edits);
     if (rc == 0) {
         rc = search_former(search, buf_bytes(&edits));
     }
-    if (rc == 0 && blocks_walk(latest, is_successor, &search->element) == 0) {
-        rc = ERR_NOT_FOUND;
-    }
-    json_decref(latest);
-    return rc;
+    return rc == 0 && blocks_walk(latest, is_successor, &search->element) == 0 ? ERR_NOT_FOUND : rc;
 }
 
 int versions_find_element(struct element_search *search)
