@@ -2,12 +2,9 @@
 #include "services/groups/group_rows.h"
 
 #include "base/errors.h"
-#include "base/unconst.h"
 #include "chat/channels/conversation.h"
 #include "chat/groups/group_queries.h"
 #include "dispatch/login/account_fields.h"
-
-#include <stdlib.h>
 
 /* Whoever makes a channel private has to see which groups have it. */
 static int append_channels(struct work *work, struct bytes channels, struct buf *out)
@@ -26,58 +23,38 @@ static int append_channels(struct work *work, struct bytes channels, struct buf 
                : chat_list_group_channels(work->dispatch->chat, buf_bytes(&shown), out);
 }
 
-int group_row_fill(struct work *work, struct bytes result, struct group_row *row)
+int groups_fill(struct work *work, struct bytes result, Raftogram__V1__Group *out, size_t *bytes)
 {
+    SCOPED(buf) channels = {};
     struct group_change group;
     int rc = group_result_decode(result, &group);
-    if (rc != 0) {
-        return rc;
+    if (rc == 0 && group.channels.size > 0) {
+        rc = append_channels(work, group.channels, &channels);
     }
-    account_list_add(&row->texts, group.group_id);
-    account_list_add(&row->texts, group.name);
-    buf_append(&row->texts, group.members.data, group.members.size);
-    rc = group.channels.size > 0 ? append_channels(work, group.channels, &row->texts) : 0;
-    struct bytes list = buf_bytes(&row->texts);
-    const size_t count = account_list_count(list);
-    row->items = (char **)calloc(count + 1, sizeof(char *));
-    if (rc != 0 || row->items == NULL || buf_failed(&row->texts)) {
+    if (rc != 0 || buf_failed(&channels)) {
         return rc != 0 ? rc : ERR_NOMEM;
     }
-    char **item = row->items;
-    for (struct bytes text; account_list_next(&list, &text);) {
-        *item++ = unconst(text.data);
-    }
-    Raftogram__V1__Group *out = &row->group;
-    raftogram__v1__group__init(out);
-    out->group_id = row->items[0];
-    out->name = row->items[1];
-    out->member_ids = row->items + 2;
-    out->n_member_ids = account_list_count(group.members);
-    out->channel_ids = out->member_ids + out->n_member_ids;
-    out->n_channel_ids = count - 2 - out->n_member_ids;
+    out->group_id = arena_text(&work->arena, group.group_id);
+    out->name = arena_text(&work->arena, group.name);
+    PROTO_ADD_TEXTS(&work->arena, out, member_ids, group.members);
+    PROTO_ADD_TEXTS(&work->arena, out, channel_ids, buf_bytes(&channels));
     out->member_count = (uint32_t)group.member_count;
     out->is_provisioned = group.is_provisioned != 0;
+    *bytes += group.group_id.size + 1 + group.name.size + 1 + group.members.size + channels.size;
     return 0;
-}
-
-void group_row_finish(struct group_row *row)
-{
-    free((void *)row->items);
-    buf_finish(&row->texts);
 }
 
 static void respond(struct work *work)
 {
-    struct group_row row = {0};
-    if (group_row_fill(work, work->request.result.items, &row) == 0) {
-        Raftogram__V1__GroupResponse response = RAFTOGRAM__V1__GROUP_RESPONSE__INIT;
-        response.group = &row.group;
+    Raftogram__V1__GroupResponse response = RAFTOGRAM__V1__GROUP_RESPONSE__INIT;
+    size_t bytes = 0;
+    if (groups_fill(work, work->request.result.items, PROTO_SET(&work->arena, &response, group),
+                    &bytes) == 0) {
         dispatch_finish_work(work, &response.base);
     } else {
         work->request.outcome = NODE_COMMIT_UNKNOWN;
         work_finish_with_outcome(work);
     }
-    group_row_finish(&row);
 }
 
 static void respond_later(struct reader_job *job, struct reader *reader)
@@ -97,11 +74,7 @@ void groups_respond(struct work *work)
         respond(work);
         return;
     }
-    struct buf copy = {0};
-    buf_append(&copy, result->items.data, result->items.size);
-    buf_finish(&work->command);
-    work->command = copy;
-    result->items = buf_bytes(&copy);
+    result->items = arena_copy(&work->arena, result->items);
     work_post(work, respond_later);
 }
 

@@ -1,10 +1,7 @@
 /* SetGroupChannels. */
-#include "base/errors.h"
 #include "chat/groups/group_queries.h"
 #include "chat/records/record_queries.h"
 #include "services/groups/group_rows.h"
-
-#include <string.h>
 
 static void list_if_allowed(const struct access_view *view, struct bytes id, struct buf *out)
 {
@@ -56,13 +53,12 @@ static void propose(struct catch_up *catch_up, const struct dispatch_status *sta
         dispatch_finish_work(work, NULL);
         return;
     }
-    struct buf former = {0};
+    SCOPED(buf) former = {};
     const struct record_key key =
         RECORD_KEY(group_channels_record, bytes_of_text(request->group_id));
     const int rc = chat_read_record(work->dispatch->chat, key, &former);
     buf_reset(&work->command);
     encode(work, buf_bytes(&former));
-    buf_finish(&former);
     if (rc != 0) {
         work_finish_with_error(work, rc);
     } else if (work_prepare_encoded(work)) {
@@ -107,15 +103,12 @@ static void applied(struct work *work)
     const bool is_printable = result->items.size <= 100 && auth_is_subject(result->items);
     const struct bytes id = is_printable ? result->items : bytes_of_text("one of these");
     if (outcome == COMMAND_CHANNEL_NOT_FOUND) {
-        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "CHANNEL_NOT_FOUND",
-                            "channel_ids: you have no channel %.*s", (int)id.size,
-                            (const char *)id.data);
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_NOT_FOUND, "CHANNEL_NOT_FOUND",
+                  "channel_ids: you have no channel %.*s", (int)id.size, (const char *)id.data);
     } else if (outcome == COMMAND_FORBIDDEN) {
-        dispatch_status_set(&work->call->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
-                            "only an admin who may add members to %.*s can change that channel",
-                            (int)id.size, (const char *)id.data);
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+                  "only an admin who may add members to %.*s can change that channel", (int)id.size,
+                  (const char *)id.data);
     } else {
         groups_respond(work);
     }

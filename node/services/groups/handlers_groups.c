@@ -30,22 +30,21 @@ static int compare_ids(const void *a, const void *b)
 
 bool groups_sort_members(char *const *ids, size_t count, struct buf *out)
 {
-    const char **sorted = (const char **)calloc(count + 1, sizeof(*sorted));
+    SCOPED(buf) copy = {};
+    buf_append(&copy, (const void *)ids, count * sizeof(*ids));
+    out->failed |= buf_failed(&copy);
+    if (copy.size == 0) {
+        return true;
+    }
+    qsort(copy.data, count, sizeof(*ids), compare_ids);
+    char *const *sorted = (char *const *)(void *)copy.data;
     bool are_ids = true;
-    out->failed |= sorted == NULL;
-    for (size_t i = 0; sorted != NULL && i < count; i++) {
-        sorted[i] = ids[i];
-        are_ids &= account_is_id(bytes_of_text(ids[i]));
-    }
-    if (sorted != NULL) {
-        qsort((void *)sorted, count, sizeof(*sorted), compare_ids);
-    }
-    for (size_t i = 0; sorted != NULL && i < count; i++) {
+    for (size_t i = 0; i < count; i++) {
+        are_ids &= account_is_id(bytes_of_text(sorted[i]));
         if (i == 0 || strcmp(sorted[i - 1], sorted[i]) != 0) {
             account_list_add(out, bytes_of_text(sorted[i]));
         }
     }
-    free((void *)sorted);
     return are_ids;
 }
 
@@ -148,26 +147,16 @@ static bool delete_event(const struct command *command, struct admin_event *out)
 static bool list_prepare(struct work *work)
 {
     const Raftogram__V1__ListGroupsRequest *request = (const void *)work->call->request;
-    work->request.kind = NODE_REQUEST_READ;
-    return accounts_check_enabled(work) &&
+    return accounts_prepare_read(work) &&
            (strlen(request->after_group_id) <= ACCOUNT_ID_BYTES_MAX ||
             work_refuse_field(work, "INVALID_FIELD", "after_group_id must be at most 32 bytes"));
 }
 
-struct group_rows {
-    size_t count; /* to be finished */
-    struct group_row rows[PAGE_LIMIT_MAX + 1];
-    Raftogram__V1__Group *list[PAGE_LIMIT_MAX];
-};
-
-static int load_rows(struct work *work, struct group_rows *rows,
-                     Raftogram__V1__ListGroupsResponse *response)
+static int load_rows(struct work *work, Raftogram__V1__ListGroupsResponse *response)
 {
     const Raftogram__V1__ListGroupsRequest *request = (const void *)work->call->request;
     const char *after = request->after_group_id;
-    response->groups = rows->list;
     for (size_t bytes = 0;;) {
-        struct group_row *row = &rows->rows[rows->count++];
         buf_reset(&work->command);
         int rc = chat_next_group(work->dispatch->chat, bytes_of_text(after), &work->command);
         response->has_more = rc == 0;
@@ -175,30 +164,19 @@ static int load_rows(struct work *work, struct group_rows *rows,
             bytes >= LISTED_BYTES_MAX) {
             return rc == ERR_NOT_FOUND ? 0 : rc;
         }
-        rc = group_row_fill(work, buf_bytes(&work->command), row);
+        Raftogram__V1__Group *group = PROTO_ADD(&work->arena, response, groups);
+        rc = groups_fill(work, buf_bytes(&work->command), group, &bytes);
         if (rc != 0) {
             return rc;
         }
-        rows->list[response->n_groups++] = &row->group;
-        bytes += row->texts.size;
-        after = row->group.group_id;
+        after = group->group_id;
     }
 }
 
 static void list_read(struct work *work)
 {
     Raftogram__V1__ListGroupsResponse response = RAFTOGRAM__V1__LIST_GROUPS_RESPONSE__INIT;
-    struct group_rows *rows = calloc(1, sizeof(*rows));
-    int rc = rows != NULL ? load_rows(work, rows, &response) : ERR_NOMEM;
-    if (rc == 0) {
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
-    }
-    for (size_t i = 0; rows != NULL && i < rows->count; i++) {
-        group_row_finish(&rows->rows[i]);
-    }
-    free(rows);
+    work_respond(work, load_rows(work, &response), &response.base);
 }
 
 const struct method_row groups_methods[] = {

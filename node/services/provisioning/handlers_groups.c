@@ -1,6 +1,5 @@
 /* ProvisionGroup and ListProvisionedGroups. */
 #include "base/errors.h"
-#include "base/unconst.h"
 #include "chat/groups/group_queries.h"
 #include "chat/provisioning/lookup.h"
 #include "chat/record_codec.h"
@@ -10,8 +9,6 @@
 #include "services/groups/groups.h"
 #include "services/provisioning/requests.h"
 
-#include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 #define FILTER_MEMBERS_MAX 16
@@ -24,46 +21,14 @@ enum { FIELD_GROUP_ID = 1 << 3 };
 
 static const Raftogram__V1__ProvisionedGroup no_group = RAFTOGRAM__V1__PROVISIONED_GROUP__INIT;
 
-/* ---- rows ---- */
-
-struct group_row {
-    Raftogram__V1__ProvisionedGroup group;
-    struct buf texts; /* a list: the id, the name, the external id and the members */
-};
-
-static void begin_row(struct group_row *row, struct bytes id, struct bytes name,
-                      const struct group_details *details)
+static void fill_group(struct arena *arena, struct bytes id, struct bytes name,
+                       const struct group_details *details, Raftogram__V1__ProvisionedGroup *out)
 {
-    *row = (struct group_row){.group = no_group};
-    row->group.created_unix_ms = (int64_t)details->created_ms;
-    row->group.modified_unix_ms = (int64_t)details->modified_ms;
-    account_list_add(&row->texts, id);
-    account_list_add(&row->texts, name);
-    account_list_add(&row->texts, details->external_id);
-}
-
-static int end_row(struct group_row *row)
-{
-    Raftogram__V1__ProvisionedGroup *group = &row->group;
-    char **const firsts[] = {&group->group_id, &group->display_name, &group->external_id};
-    struct bytes list = buf_bytes(&row->texts);
-    group->member_ids = (char **)calloc(account_list_count(list) + 1, sizeof(char *));
-    if (group->member_ids == NULL || buf_failed(&row->texts)) {
-        return ERR_NOMEM;
-    }
-    size_t count = 0;
-    for (struct bytes text; account_list_next(&list, &text); count++) {
-        char **place = count < RECORD_COUNT(firsts) ? firsts[count]
-                                                    : &group->member_ids[group->n_member_ids++];
-        *place = unconst(text.data);
-    }
-    return 0;
-}
-
-static void finish_row(struct group_row *row)
-{
-    free((void *)row->group.member_ids);
-    buf_finish(&row->texts);
+    out->group_id = arena_text(arena, id);
+    out->display_name = arena_text(arena, name);
+    out->external_id = arena_text(arena, details->external_id);
+    out->created_unix_ms = (int64_t)details->created_ms;
+    out->modified_unix_ms = (int64_t)details->modified_ms;
 }
 
 /* ---- ProvisionGroup ---- */
@@ -158,27 +123,20 @@ static void provision_applied(struct work *work)
     struct bytes items = work->request.result.items;
     struct bytes id, name;
     struct group_details details;
-    struct group_row row = {0};
-    char *skipped_ids[PROVISION_SKIPPED_MAX];
     const bool has_name = account_list_next(&items, &id) && account_list_next(&items, &name);
     response.skipped_member_count = (uint32_t)work->request.result.sequence;
-    response.skipped_member_ids = skipped_ids;
     for (struct bytes skipped; response.n_skipped_member_ids <
                                    MIN(response.skipped_member_count, PROVISION_SKIPPED_MAX) &&
                                account_list_next(&items, &skipped);) {
-        skipped_ids[response.n_skipped_member_ids++] = unconst(skipped.data);
+        PROTO_ADD_TEXT(&work->arena, &response, skipped_member_ids, skipped);
     }
     if (has_name && RECORD_DECODE(group_details_record, items, &details) == 0) {
-        begin_row(&row, id, name, &details);
-        response.group = end_row(&row) == 0 ? &row.group : NULL;
-    }
-    if (response.group != NULL) {
+        fill_group(&work->arena, id, name, &details, PROTO_SET(&work->arena, &response, group));
         dispatch_finish_work(work, &response.base);
     } else {
         work->request.outcome = NODE_COMMIT_UNKNOWN;
         work_finish_with_outcome(work);
     }
-    finish_row(&row);
 }
 
 static bool provision_event(const struct command *command, struct admin_event *out)
@@ -189,6 +147,7 @@ static bool provision_event(const struct command *command, struct admin_event *o
 /* ---- ListProvisionedGroups ---- */
 
 struct listing {
+    struct arena *arena;
     struct chat *chat;
     const Raftogram__V1__ProvisionedGroup *filter;
     uint64_t fields;
@@ -198,9 +157,7 @@ struct listing {
     struct buf memory;
     struct buf members;
     size_t member_count;
-    size_t count;
-    struct group_row rows[PAGE_LIMIT_MAX];
-    Raftogram__V1__ProvisionedGroup *list[PAGE_LIMIT_MAX];
+    Raftogram__V1__ListProvisionedGroupsResponse response;
 };
 
 static bool list_prepare(struct work *work)
@@ -265,7 +222,8 @@ static int find_members(struct listing *listing, struct bytes group_id)
     return rc;
 }
 
-static int append_members(struct listing *listing, struct bytes group_id, struct buf *out)
+static int append_members(struct listing *listing, struct bytes group_id,
+                          Raftogram__V1__ProvisionedGroup *out)
 {
     buf_reset(&listing->members);
     int rc = chat_list_group_members(listing->chat, group_id, &listing->members);
@@ -273,7 +231,7 @@ static int append_members(struct listing *listing, struct bytes group_id, struct
     for (struct bytes id; rc == 0 && account_list_next(&list, &id); listing->member_count++) {
         rc = find_seen(listing, id);
         if (rc == 0) {
-            account_list_add(out, id);
+            PROTO_ADD_TEXT(listing->arena, out, member_ids, id);
         }
         rc = rc == ERR_NOT_FOUND ? 0 : rc;
     }
@@ -303,11 +261,9 @@ static int consider(struct listing *listing, struct bytes id, struct bytes name)
     if (!is_wanted) {
         return 0;
     }
-    struct group_row *row = &listing->rows[listing->count];
-    listing->list[listing->count++] = &row->group;
-    begin_row(row, id, name, &details);
-    rc = listing->with_members ? append_members(listing, id, &row->texts) : 0;
-    return rc == 0 ? end_row(row) : rc;
+    Raftogram__V1__ProvisionedGroup *group = PROTO_ADD(listing->arena, &listing->response, groups);
+    fill_group(listing->arena, id, name, &details, group);
+    return listing->with_members ? append_members(listing, id, group) : 0;
 }
 
 static int fill(struct listing *listing)
@@ -324,35 +280,20 @@ static int fill(struct listing *listing)
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListProvisionedGroupsRequest *request = (const void *)work->call->request;
-    struct listing *listing = calloc(1, sizeof(*listing));
-    if (listing == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
-    listing->chat = work->dispatch->chat;
-    listing->filter = request->filter != NULL ? request->filter : &no_group;
-    listing->with_members = request->with_members;
-    listing->page = (struct provisioning_page){.offset = request->offset, .limit = request->limit};
+    struct listing listing = {.arena = &work->arena,
+                              .chat = work->dispatch->chat,
+                              .filter = request->filter != NULL ? request->filter : &no_group,
+                              .with_members = request->with_members,
+                              .page = {.offset = request->offset, .limit = request->limit},
+                              .response = RAFTOGRAM__V1__LIST_PROVISIONED_GROUPS_RESPONSE__INIT};
     (void)provisioning_take_fields(work, request->fields, request->n_fields, field_names,
-                                   &listing->fields);
-    const int rc = fill(listing);
-    if (rc == 0) {
-        Raftogram__V1__ListProvisionedGroupsResponse response =
-            RAFTOGRAM__V1__LIST_PROVISIONED_GROUPS_RESPONSE__INIT;
-        response.groups = listing->list;
-        response.n_groups = listing->count;
-        response.total_count = listing->page.total_count;
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
-    }
-    for (size_t i = 0; i < listing->count; i++) {
-        finish_row(&listing->rows[i]);
-    }
-    buf_finish(&listing->groups);
-    buf_finish(&listing->memory);
-    buf_finish(&listing->members);
-    free(listing);
+                                   &listing.fields);
+    const int rc = fill(&listing);
+    listing.response.total_count = listing.page.total_count;
+    work_respond(work, rc, &listing.response.base);
+    buf_finish(&listing.groups);
+    buf_finish(&listing.memory);
+    buf_finish(&listing.members);
 }
 
 const struct method_row provisioned_group_methods[] = {

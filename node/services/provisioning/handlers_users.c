@@ -10,9 +10,6 @@
 #include "dispatch/login/readable_id.h"
 #include "services/provisioning/requests.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 /* In the order of enum provisioned_text. Only a filter has the last one. */
 static const char *const field_names[] = {
     "userName",   "displayName",     "formattedName",   "givenName", "familyName",
@@ -55,46 +52,16 @@ static bool check_texts(struct work *work, const Raftogram__V1__ProvisionedUser 
     return true;
 }
 
-/* ---- rows ---- */
-
-struct user_row {
-    Raftogram__V1__ProvisionedUser user; /* first */
-    char texts[];
-};
-
-static char *copy_text(char **at, struct bytes text)
+static void fill_user(struct arena *arena, struct bytes id, const struct provisioned_user *user,
+                      bool is_active, Raftogram__V1__ProvisionedUser *out)
 {
-    char *copy = *at;
-    if (text.size > 0) {
-        memcpy(copy, text.data, text.size);
-    }
-    copy[text.size] = '\0';
-    *at += text.size + 1;
-    return copy;
-}
-
-/* Returns memory for free(), or NULL. */
-static Raftogram__V1__ProvisionedUser *
-create_row(struct bytes id, const struct provisioned_user *user, bool is_active)
-{
-    size_t size = sizeof(struct user_row) + id.size + 1;
+    out->user_id = arena_text(arena, id);
     for (size_t i = 0; i < PROVISIONED_TEXTS; i++) {
-        size += user->texts[i].size + 1;
+        *text_in(out, i) = arena_text(arena, user->texts[i]);
     }
-    struct user_row *row = malloc(size);
-    if (row == NULL) {
-        return NULL;
-    }
-    char *at = row->texts;
-    row->user = nobody;
-    row->user.user_id = copy_text(&at, id);
-    for (size_t i = 0; i < PROVISIONED_TEXTS; i++) {
-        *text_in(&row->user, i) = copy_text(&at, user->texts[i]);
-    }
-    row->user.is_active = is_active;
-    row->user.created_unix_ms = (int64_t)user->created_ms;
-    row->user.modified_unix_ms = (int64_t)user->modified_ms;
-    return &row->user;
+    out->is_active = is_active;
+    out->created_unix_ms = (int64_t)user->created_ms;
+    out->modified_unix_ms = (int64_t)user->modified_ms;
 }
 
 /* ---- ProvisionUser ---- */
@@ -211,15 +178,13 @@ static void provision_applied(struct work *work)
     struct provisioned_user user;
     if (account_list_next(&items, &id) &&
         RECORD_DECODE(provisioned_user_record, items, &user) == 0) {
-        response.user = create_row(id, &user, result->sequence != 0);
-    }
-    if (response.user != NULL) {
+        fill_user(&work->arena, id, &user, result->sequence != 0,
+                  PROTO_SET(&work->arena, &response, user));
         dispatch_finish_work(work, &response.base);
     } else {
         work->request.outcome = NODE_COMMIT_UNKNOWN;
         work_finish_with_outcome(work);
     }
-    free(response.user);
 }
 
 static bool provision_event(const struct command *command, struct admin_event *out)
@@ -242,10 +207,8 @@ static bool deprovision_prepare(struct work *work)
 
 static void deprovision_applied(struct work *work)
 {
-    Raftogram__V1__DeprovisionUserResponse response =
-        RAFTOGRAM__V1__DEPROVISION_USER_RESPONSE__INIT;
     if (!provisioning_refuse(work)) {
-        dispatch_finish_work(work, &response.base);
+        work_respond_empty(work);
     }
 }
 
@@ -257,6 +220,7 @@ static bool deprovision_event(const struct command *command, struct admin_event 
 /* ---- ListProvisionedUsers ---- */
 
 struct listing {
+    struct arena *arena;
     struct record_reader reader;
     const Raftogram__V1__ProvisionedUser *filter;
     uint64_t fields;
@@ -264,8 +228,7 @@ struct listing {
     struct provisioned_person person;
     struct buf ids;
     struct buf folded[2];
-    size_t count;
-    Raftogram__V1__ProvisionedUser *rows[PAGE_LIMIT_MAX];
+    Raftogram__V1__ListProvisionedUsersResponse response;
 };
 
 static bool list_prepare(struct work *work)
@@ -349,19 +312,21 @@ static int consider(struct listing *listing, struct bytes id)
         matches = !has_field(listing->fields, i) || is_same_text(listing, i);
     }
     listing->page.total_count += matches;
-    if (!matches || !is_wanted) {
-        return 0;
+    if (matches && is_wanted) {
+        fill_user(listing->arena, id, &person->user, is_active,
+                  PROTO_ADD(listing->arena, &listing->response, users));
     }
-    listing->rows[listing->count] = create_row(id, &person->user, is_active);
-    return listing->rows[listing->count++] != NULL ? 0 : ERR_NOMEM;
+    return 0;
 }
 
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListProvisionedUsersRequest *request = (const void *)work->call->request;
-    struct listing listing = {.reader = record_reader_of_published(work->dispatch->chat),
+    struct listing listing = {.arena = &work->arena,
+                              .reader = record_reader_of_published(work->dispatch->chat),
                               .filter = request->filter != NULL ? request->filter : &nobody,
-                              .page = {.offset = request->offset, .limit = request->limit}};
+                              .page = {.offset = request->offset, .limit = request->limit},
+                              .response = RAFTOGRAM__V1__LIST_PROVISIONED_USERS_RESPONSE__INIT};
     (void)provisioning_take_fields(work, request->fields, request->n_fields, field_names,
                                    &listing.fields);
     int rc = list_candidates(&listing);
@@ -369,19 +334,9 @@ static void list_read(struct work *work)
     for (struct bytes id; rc == 0 && account_list_next(&ids, &id);) {
         rc = consider(&listing, id);
     }
-    if (rc == 0 && !buf_failed(&listing.ids)) {
-        Raftogram__V1__ListProvisionedUsersResponse response =
-            RAFTOGRAM__V1__LIST_PROVISIONED_USERS_RESPONSE__INIT;
-        response.users = listing.rows;
-        response.n_users = listing.count;
-        response.total_count = listing.page.total_count;
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc != 0 ? rc : ERR_NOMEM);
-    }
-    for (size_t i = 0; i < listing.count; i++) {
-        free(listing.rows[i]);
-    }
+    listing.response.total_count = listing.page.total_count;
+    work_respond(work, rc == 0 && buf_failed(&listing.ids) ? ERR_NOMEM : rc,
+                 &listing.response.base);
     lookup_finish(&listing.person);
     buf_finish(&listing.ids);
     buf_finish(&listing.folded[0]);

@@ -4,7 +4,6 @@
 #include "base/text.h"
 #include "dispatch/login/account_fields.h"
 
-#include <stdio.h>
 #include <string.h>
 
 bool provisioning_take_fields(struct work *work, char *const *names, size_t count,
@@ -40,48 +39,39 @@ static bool has_control(struct bytes text)
 bool provisioning_check_text(struct work *work, const char *name, struct bytes text,
                              size_t size_max)
 {
-    if (text.size <= size_max && !has_control(text)) {
-        return true;
-    }
-    char reason[128];
-    (void)snprintf(reason, sizeof(reason), "%s: at most %zu bytes, without control characters",
-                   name, size_max);
-    return work_refuse_field(work, "INVALID_FIELD", reason);
+    return (text.size <= size_max && !has_control(text)) ||
+           work_fail(work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
+                     "%s: at most %zu bytes, without control characters", name, size_max);
 }
 
 bool provisioning_check_page(struct work *work, uint32_t limit)
 {
-    work->request.kind = NODE_REQUEST_READ;
-    return accounts_check_enabled(work) &&
+    return accounts_prepare_read(work) &&
            (limit <= PAGE_LIMIT_MAX ||
             work_refuse_field(work, "INVALID_FIELD", "limit must be at most 1000"));
 }
 
 bool provisioning_encode(struct work *work, struct provision_change change)
 {
-    enum { RESERVED, ROLES, ADMIN_ROLES, VALUE, TEXTS };
-    struct buf texts[TEXTS] = {0};
+    SCOPED(buf) reserved = {}, roles = {}, admin_roles = {}, value = {};
     struct auth_rules *rules = auth_acquire(work->dispatch->options.auth);
     if (change.is_new != 0) {
-        accounts_list_reserved(rules, change.id, &texts[RESERVED]);
+        accounts_list_reserved(rules, change.id, &reserved);
     }
     if (change.operation != PROVISION_GROUP) {
-        accounts_list_roles(rules, change.is_new != 0 ? auth_newcomer_roles(rules) : 0,
-                            &texts[ROLES]);
-        accounts_list_roles(rules, auth_roles_with(rules, AUTH_USERS), &texts[ADMIN_ROLES]);
+        accounts_list_roles(rules, change.is_new != 0 ? auth_newcomer_roles(rules) : 0, &roles);
+        accounts_list_roles(rules, auth_roles_with(rules, AUTH_USERS), &admin_roles);
     }
     auth_release(rules);
-    change.reserved = buf_bytes(&texts[RESERVED]);
-    change.roles = buf_bytes(&texts[ROLES]);
-    change.admin_roles = buf_bytes(&texts[ADMIN_ROLES]);
-    provision_change_encode(&change, &texts[VALUE]);
-    struct command command = {.kind = COMMAND_PROVISION, .value = buf_bytes(&texts[VALUE])};
+    change.reserved = buf_bytes(&reserved);
+    change.roles = buf_bytes(&roles);
+    change.admin_roles = buf_bytes(&admin_roles);
+    provision_change_encode(&change, &value);
+    struct command command = {.kind = COMMAND_PROVISION, .value = buf_bytes(&value)};
     work_name_sender(work, &command);
     command_encode(&command, &work->command);
-    for (size_t i = 0; i < TEXTS; i++) {
-        work->command.failed |= buf_failed(&texts[i]);
-        buf_finish(&texts[i]);
-    }
+    work->command.failed |= buf_failed(&reserved) || buf_failed(&roles) ||
+                            buf_failed(&admin_roles) || buf_failed(&value);
     return work_prepare_encoded(work);
 }
 

@@ -9,17 +9,17 @@
 /* ---- in prepare(). False: the call has been ended ---- */
 
 /* Sets the bit of each named field, by its position in `known`, which ends with NULL. */
-bool provisioning_take_fields(struct work *work, char *const *names, size_t count,
-                              const char *const *known, uint64_t *out);
+[[nodiscard]] bool provisioning_take_fields(struct work *work, char *const *names, size_t count,
+                                            const char *const *known, uint64_t *out);
 /* The text may be empty. */
-bool provisioning_check_text(struct work *work, const char *name, struct bytes text,
-                             size_t size_max);
-bool provisioning_check_page(struct work *work, uint32_t limit);
+[[nodiscard]] bool provisioning_check_text(struct work *work, const char *name, struct bytes text,
+                                           size_t size_max);
+[[nodiscard]] bool provisioning_check_page(struct work *work, uint32_t limit);
 /* Fills in what the change needs of the configuration, and makes it the request. */
-bool provisioning_encode(struct work *work, struct provision_change change);
+[[nodiscard]] bool provisioning_encode(struct work *work, struct provision_change change);
 
 /* As work_refuse_result(), and names the account or group that is in the way. */
-bool provisioning_refuse(struct work *work);
+[[nodiscard]] bool provisioning_refuse(struct work *work);
 /* For a row's `event`. */
 bool provisioning_find_event(const struct command *command, enum provision_operation operation,
                              struct admin_event *out);

@@ -162,12 +162,6 @@ void provisioning_exchange(struct dispatch *dispatch, uint64_t now_ns)
 
 /* ---- the method ---- */
 
-static bool prepare(struct work *work)
-{
-    work->request.kind = NODE_REQUEST_READ;
-    return accounts_check_enabled(work);
-}
-
 static int compare_errors(const void *a, const void *b)
 {
     const int64_t left = (*(Raftogram__V1__ProvisioningError *const *)a)->unix_ms;
@@ -202,13 +196,12 @@ static void pack_response(struct dispatch *dispatch, struct buf *out)
 
 static void respond(struct work *work)
 {
-    struct buf packed = {0};
-    ProtobufCMessage *message = NULL;
+    SCOPED(buf) packed = {};
+    SCOPED_PROTO ProtobufCMessage *message = NULL;
     pack_response(work->dispatch, &packed);
     const int rc = buf_failed(&packed) ? ERR_NOMEM
                                        : json_unpack_protobuf(work->call->method->output,
                                                               buf_bytes(&packed), &message);
-    buf_finish(&packed);
     if (rc != 0) {
         work_finish_with_error(work, rc);
         return;
@@ -218,11 +211,10 @@ static void respond(struct work *work)
         qsort((void *)response->errors, response->n_errors, sizeof(void *), compare_errors);
     }
     dispatch_finish_work(work, message);
-    protobuf_c_message_free_unpacked(message, NULL);
 }
 
 const struct method_row provisioning_status_methods[] = {
-    METHOD(GET_PROVISIONING_STATUS, "GetProvisioningStatus", AUTH_USERS, 0, prepare,
+    METHOD(GET_PROVISIONING_STATUS, "GetProvisioningStatus", AUTH_USERS, 0, accounts_prepare_read,
            work_finish_with_outcome, respond),
     {0},
 };
