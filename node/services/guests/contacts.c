@@ -24,18 +24,16 @@ static int next_channel(const struct work *work, struct contact_cursor *cursor,
     if (cursor->public_count < caller->guest->channel_count) {
         rc = chat_find_channel(chat, caller->guest->channels[cursor->public_count++], out);
     } else {
-        struct buf id = {0};
+        SCOPED(buf) id = {};
         rc = chat_list_private(chat, caller->standing.key, bytes_of_text(cursor->private_id),
                                (struct bytes){0}, 1, &id);
-        rc = rc == 0 && id.size == 0 ? ERR_NOT_FOUND : rc;
-        rc = rc == 0 && id.size != sizeof(cursor->private_id) ? ERR_CORRUPT : rc;
-        if (rc == 0) {
-            memcpy(cursor->private_id, id.data, id.size);
+        if (rc != 0 || id.size == 0) {
+            return rc != 0 ? rc : ERR_NOT_FOUND;
         }
-        buf_finish(&id);
-        if (rc != 0) {
-            return rc;
+        if (id.size != sizeof(cursor->private_id)) {
+            return ERR_CORRUPT;
         }
+        memcpy(cursor->private_id, id.data, id.size);
         rc = channel_access_find_own(chat, bytes_of_text(cursor->private_id), caller->standing.key,
                                      out);
     }
@@ -89,7 +87,7 @@ static int consider_member(void *context, const uint8_t key[ACCOUNT_KEY_BYTES],
 /* Readers without an account take no place in the page, so one list of them may not fill it. */
 static int consider_joined(struct chat *chat, uint64_t life, struct listing *listing)
 {
-    struct buf last = {0};
+    SCOPED(buf) last = {};
     struct bytes after = bytes_of_text(listing->page->after);
     size_t account_count = 0;
     int rc = 0;
@@ -108,7 +106,6 @@ static int consider_joined(struct chat *chat, uint64_t life, struct listing *lis
         buf_finish(&last);
         last = list.ids;
     }
-    buf_finish(&last);
     return rc;
 }
 
@@ -227,8 +224,7 @@ struct check {
 static void run_check(struct reader_job *job, struct reader *reader)
 {
     struct work *work = CONTAINER_OF(job, struct work, job);
-    struct check *check = work->kept;
-    (void)reader;
+    struct check *check = work->progress;
     int rc = contacts_find(work, &check->cursor, check->ids, check->count, &check->found_count);
     if (rc == ERR_BUSY) {
         work_post(work, run_check);
@@ -237,9 +233,8 @@ static void run_check(struct reader_job *job, struct reader *reader)
     } else if (check->found_count == check->count) {
         work_submit(work);
     } else {
-        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "USER_NOT_FOUND",
-                            "a guest finds only the members of their own channels");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_NOT_FOUND, "USER_NOT_FOUND",
+                  "a guest finds only the members of their own channels");
     }
 }
 
@@ -261,12 +256,7 @@ static void begin_check(struct catch_up *catch_up, const struct dispatch_status 
 void contacts_submit_for(struct work *work, char *const *ids, size_t count)
 {
     CHECK(count <= CONVERSATION_DIRECT_MAX);
-    struct check *check = calloc(1, sizeof(*check));
-    work_keep(work, check, free);
-    if (check == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
+    struct check *check = work->progress = ARENA_NEW(&work->arena, struct check);
     for (; check->count < count; check->count++) {
         check->ids[check->count] = ids[check->count];
     }

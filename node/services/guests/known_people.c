@@ -23,6 +23,9 @@ struct search {
     char texts[][ACCOUNT_ID_BYTES_MAX + 1]; /* of `ids` */
 };
 
+static_assert(sizeof(struct search) + (size_t)KNOWN_PEOPLE_MAX * (ACCOUNT_ID_BYTES_MAX + 1) <=
+              MEMORY_SMALL_BYTES_MAX);
+
 static void note_author(struct search *search, struct bytes author_id, uint64_t sequence)
 {
     for (size_t i = search->found_count; i < search->count; i++) {
@@ -79,7 +82,6 @@ static void run_slice(struct reader_job *job, struct reader *reader)
 {
     struct work *work = CONTAINER_OF(job, struct work, job);
     struct search *search = work->kept;
-    (void)reader;
     int rc = search->has_contacts ? 0
                                   : contacts_find(work, &search->cursor, search->ids, search->count,
                                                   &search->found_count);
@@ -105,12 +107,8 @@ void known_people_find(struct work *work, const struct known_query *query,
         then(work);
         return;
     }
-    struct search *search = calloc(1, sizeof(*search) + query->count * sizeof(search->texts[0]));
+    struct search *search = memory_new(sizeof(*search) + query->count * sizeof(search->texts[0]));
     work_keep(work, search, free);
-    if (search == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
     if (query->sequence_count > 0 && dispatch_channel_id_fault(query->channel_id) == NULL) {
         (void)snprintf(search->channel_id, sizeof(search->channel_id), "%s", query->channel_id);
         search->sequence_count = query->sequence_count;

@@ -36,13 +36,12 @@ bool people_await_erasure(const struct work *work, const char *user_id, uint64_t
 /* An account from before it listed its identities is found only by reading those of all. */
 static int find_identities(struct chat *chat, struct bytes user_id, struct buf *out)
 {
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     int rc = chat_find_account(chat, user_id, &memory, &account);
     if (rc == 0 && (account.flags & ACCOUNT_IS_EXTERNAL) != 0) {
         rc = chat_list_identities(chat, user_id, out);
     }
-    buf_finish(&memory);
     buf_cut(out,
             out->size < ACCOUNT_IDENTITIES_BYTES_MAX ? out->size : ACCOUNT_IDENTITIES_BYTES_MAX);
     return rc == ERR_NOT_FOUND ? 0 : rc;
@@ -55,7 +54,7 @@ static void submit(struct catch_up *catch_up, const struct dispatch_status *stat
     struct erasure_change change = {.operation = ERASURE_BEGIN,
                                     .user_id = bytes_of_text(request->user_id),
                                     .has_messages = request->erase_messages != 0};
-    struct buf identities = {0};
+    SCOPED(buf) identities = {};
     if (status->code != DISPATCH_OK) {
         work->call->status = *status;
         dispatch_finish_work(work, NULL);
@@ -64,7 +63,6 @@ static void submit(struct catch_up *catch_up, const struct dispatch_status *stat
     int rc = find_identities(work->dispatch->chat, change.user_id, &identities);
     change.items = buf_bytes(&identities);
     erasure_append_command(&change, &work->command);
-    buf_finish(&identities);
     if (rc != 0) {
         work_finish_with_error(work, rc);
     } else if (work_prepare_encoded(work)) {

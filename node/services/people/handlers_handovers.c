@@ -2,38 +2,21 @@
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/hex.h"
-#include "base/memory.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/accounts/origins.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/records/record_queries.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_fields.h"
 #include "raftogram/v1/accounts.pb-c.h"
-#include "services/accounts/accounts.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #define SLICE_IDS 128
 
-struct channel_item {
-    Raftogram__V1__OwnedChannel message;
-    char id[PRIVATE_ID_BYTES + 1];
-    char name[COMMAND_NAME_BYTES_MAX + 1];
-    char successor[ACCOUNT_SUBJECT_BYTES_MAX + 1];
-};
-
-struct token_item {
-    Raftogram__V1__BotToken message;
-    Raftogram__V1__Token token;
-    char bot_id[ACCOUNT_ID_BYTES_MAX + 1];
-    char id[2 * ACCOUNT_KEY_BYTES + 1];
-    char name[ACCOUNT_NAME_BYTES_MAX + 1];
-};
-
 /* work->kept */
 struct handovers {
+    struct arena *arena;
     struct chat *chat;
     struct bytes user_id;
     uint8_t subject[ACCOUNT_KEY_BYTES];
@@ -42,36 +25,20 @@ struct handovers {
     char after[PRIVATE_ID_BYTES + 1]; /* a channel's id, or an account's */
     struct buf memory[2];
     Raftogram__V1__ListHandoversResponse response;
-    Raftogram__V1__OwnedChannel *channels[PAGE_LIMIT_MAX];
-    Raftogram__V1__BotToken *tokens[PAGE_LIMIT_MAX];
 };
 
-#define COPY_TEXT(array, bytes) copy_text(array, sizeof(array), bytes)
-static char *copy_text(char *out, size_t size, struct bytes text)
-{
-    (void)snprintf(out, size, "%.*s", (int)text.size, text.size > 0 ? (const char *)text.data : "");
-    return out;
-}
-
-static void destroy(void *kept)
+static void finish_list(void *kept)
 {
     struct handovers *list = kept;
-    for (size_t i = 0; i < list->response.n_channels; i++) {
-        free(list->channels[i]);
-    }
-    for (size_t i = 0; i < list->response.n_bot_tokens; i++) {
-        free(list->tokens[i]);
-    }
     channel_lister_close(&list->lister);
     buf_finish(&list->memory[0]);
     buf_finish(&list->memory[1]);
-    free(list);
 }
 
 /* ---- channels ---- */
 
 static int find_successor(struct handovers *list, const struct channel_info *channel,
-                          struct bytes next, struct channel_item *item)
+                          struct bytes next, Raftogram__V1__OwnedChannel *out)
 {
     for (size_t i = 0; i < CONVERSATION_MEMBERS_MAX; i++) {
         struct channel_member member;
@@ -91,7 +58,7 @@ static int find_successor(struct handovers *list, const struct channel_info *cha
         }
         if (standing.is_disabled == 0 && !account_is_guest(&account) &&
             !bytes_equal(member.subject, list->user_id)) {
-            item->message.successor_id = COPY_TEXT(item->successor, member.subject);
+            out->successor_id = arena_text(list->arena, member.subject);
             break;
         }
         next = member.newer;
@@ -119,12 +86,10 @@ static int add_channel(struct handovers *list, struct bytes id)
         response->has_more |= rc == 0;
         return rc;
     }
-    struct channel_item *item = NEW(struct channel_item);
-    raftogram__v1__owned_channel__init(&item->message);
-    list->channels[response->n_channels++] = &item->message;
-    item->message.channel_id = COPY_TEXT(item->id, id);
-    item->message.name = COPY_TEXT(item->name, bytes_of_text(channel.name));
-    item->message.member_count = (uint32_t)conversation.member_count;
+    Raftogram__V1__OwnedChannel *item = PROTO_ADD(list->arena, response, channels);
+    item->channel_id = arena_text(list->arena, id);
+    item->name = arena_text(list->arena, bytes_of_text(channel.name));
+    item->member_count = (uint32_t)conversation.member_count;
     return find_successor(list, &channel, conversation.oldest, item);
 }
 
@@ -144,22 +109,19 @@ static int add_token(struct handovers *list, struct bytes bot_id, const uint8_t 
         list->response.has_more = true;
         return 0;
     }
-    struct token_item *item = NEW(struct token_item);
-    raftogram__v1__bot_token__init(&item->message);
-    raftogram__v1__token__init(&item->token);
-    list->tokens[list->response.n_bot_tokens++] = &item->message;
-    hex_write(id, ACCOUNT_KEY_BYTES, item->id);
-    item->message.bot_id = COPY_TEXT(item->bot_id, bot_id);
-    item->message.token = &item->token;
-    item->message.is_creator_known = token.creator.size > 0;
-    item->token.token_id = item->id;
-    item->token.name = COPY_TEXT(item->name, token.name);
-    item->token.kind = RAFTOGRAM__V1__TOKEN_KIND__API;
-    item->token.created_unix_ms = (int64_t)token.created_ms;
-    item->token.expires_unix_ms = (int64_t)token.expires_ms;
+    Raftogram__V1__BotToken *item = PROTO_ADD(list->arena, &list->response, bot_tokens);
+    item->bot_id = arena_text(list->arena, bot_id);
+    item->is_creator_known = token.creator.size > 0;
+    Raftogram__V1__Token *row = PROTO_SET(list->arena, item, token);
+    row->token_id = arena_new(list->arena, 2 * ACCOUNT_KEY_BYTES + 1);
+    hex_write(id, ACCOUNT_KEY_BYTES, row->token_id);
+    row->name = arena_text(list->arena, token.name);
+    row->kind = RAFTOGRAM__V1__TOKEN_KIND__API;
+    row->created_unix_ms = (int64_t)token.created_ms;
+    row->expires_unix_ms = (int64_t)token.expires_ms;
     bool is_paused = false;
     rc = chat_find_token_pause(list->chat, &token, &is_paused);
-    item->message.is_paused = is_paused;
+    item->is_paused = is_paused;
     return rc;
 }
 
@@ -190,7 +152,6 @@ static void run_slice(struct reader_job *job, struct reader *reader)
     const struct bytes none = {0};
     const struct bytes after = bytes_of_text(list->after);
     struct bytes id;
-    (void)reader;
     buf_reset(&work->command);
     int rc =
         list->is_at_bots
@@ -199,7 +160,7 @@ static void run_slice(struct reader_job *job, struct reader *reader)
     for (struct bytes ids = buf_bytes(&work->command); rc == 0 && account_list_next(&ids, &id);) {
         rc = list->is_at_bots ? add_tokens(list, id) : add_channel(list, id);
         rc = rc == ERR_NOT_FOUND ? 0 : rc;
-        (void)COPY_TEXT(list->after, id);
+        (void)snprintf(list->after, sizeof(list->after), "%s", (const char *)id.data);
     }
     if (rc != 0) {
         work_finish_with_error(work, rc);
@@ -217,14 +178,13 @@ static void run_slice(struct reader_job *job, struct reader *reader)
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListHandoversRequest *request = (const void *)work->call->request;
-    struct handovers *list = NEW(struct handovers);
-    work_keep(work, list, destroy);
+    struct handovers *list = ARENA_NEW(&work->arena, struct handovers);
+    work_keep(work, list, finish_list);
+    list->arena = &work->arena;
     list->chat = work->dispatch->chat;
     list->user_id = bytes_of_text(request->user_id);
     account_subject_key(list->user_id, list->subject);
     raftogram__v1__list_handovers_response__init(&list->response);
-    list->response.channels = list->channels;
-    list->response.bot_tokens = list->tokens;
     channel_lister_open(work->dispatch, &work->call->caller, NULL, &list->lister);
     run_slice(&work->job, NULL);
 }
@@ -232,8 +192,7 @@ static void list_read(struct work *work)
 static bool list_prepare(struct work *work)
 {
     const Raftogram__V1__ListHandoversRequest *request = (const void *)work->call->request;
-    work->request.kind = NODE_REQUEST_READ;
-    return accounts_check_enabled(work) &&
+    return accounts_prepare_read(work) &&
            (auth_is_subject(bytes_of_text(request->user_id)) ||
             work_refuse_field(work, "INVALID_FIELD",
                               "user_id must be 1 to 256 bytes without control characters"));

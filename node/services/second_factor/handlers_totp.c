@@ -10,7 +10,6 @@
 #include "services/accounts/accounts.h"
 #include "services/second_factor/notice.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define ISSUER_BYTES_MAX 48 /* escaped twice, it keeps the QR code readable */
@@ -25,7 +24,7 @@ struct shown {
     char recovery_codes[SECOND_FACTOR_RECOVERY_CODES][RECOVERY_CHARACTERS + 1];
 };
 
-static void destroy_shown(void *kept)
+static void wipe_shown(void *kept)
 {
     struct shown *shown = kept;
     if (shown->uri.size > 0) {
@@ -33,17 +32,12 @@ static void destroy_shown(void *kept)
     }
     buf_finish(&shown->uri);
     explicit_bzero(shown, sizeof(*shown));
-    free(shown);
 }
 
-/* NULL: the call has been ended. */
 static struct shown *keep_shown(struct work *work)
 {
-    struct shown *shown = calloc(1, sizeof(*shown));
-    work_keep(work, shown, destroy_shown);
-    if (shown == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-    }
+    struct shown *shown = ARENA_NEW(&work->arena, struct shown);
+    work_keep(work, shown, wipe_shown);
     return shown;
 }
 
@@ -64,14 +58,9 @@ static bool check_session(struct work *work)
     if (!accounts_check_enabled(work)) {
         return false;
     }
-    if (work->call->caller.principal->standing.token_kind == ACCOUNT_SESSION) {
-        return true;
-    }
-    dispatch_status_set(
-        &work->call->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
-        "only a session can set up a second factor: log in with the password first");
-    dispatch_finish_work(work, NULL);
-    return false;
+    return work->call->caller.principal->standing.token_kind == ACCOUNT_SESSION ||
+           work_fail(work, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+                     "only a session can set up a second factor: log in with the password first");
 }
 
 static bool find_event(const struct command *command, unsigned operation, struct admin_event *out)
@@ -162,16 +151,14 @@ static void begin_verified(struct work *work, struct bytes password)
     work->request.lifetime_ms = SECOND_FACTOR_SETUP_TTL_MS;
     second_factor_append_command(&change, &work->command);
     struct shown *shown = keep_shown(work);
-    if (shown != NULL) {
-        write_base32(secret, shown->secret);
-        int rc = write_uri(work, change.user_id, shown);
-        if (rc != 0) {
-            work_finish_with_error(work, rc);
-        } else if (work_prepare_encoded(work)) {
-            work_submit(work);
-        }
-    }
+    write_base32(secret, shown->secret);
     explicit_bzero(secret, sizeof(secret));
+    const int rc = write_uri(work, change.user_id, shown);
+    if (rc != 0) {
+        work_finish_with_error(work, rc);
+    } else if (work_prepare_encoded(work)) {
+        work_submit(work);
+    }
 }
 
 static bool begin_prepare(struct work *work)
@@ -206,10 +193,10 @@ static bool confirm_prepare(struct work *work)
 {
     work->request.deadline_ns = UINT64_MAX; /* see mail_send_notice() */
     const Raftogram__V1__ConfirmTotpRequest *request = (const void *)work->call->request;
-    struct shown *shown = check_session(work) ? keep_shown(work) : NULL;
-    if (shown == NULL) {
+    if (!check_session(work)) {
         return false;
     }
+    struct shown *shown = keep_shown(work);
     uint8_t code[ACCOUNT_HASH_BYTES];
     uint8_t hashes[SECOND_FACTOR_RECOVERY_CODES][ACCOUNT_HASH_BYTES];
     struct second_factor_change change = change_of_caller(work, SECOND_FACTOR_CONFIRM);
@@ -228,19 +215,15 @@ static void confirm_respond(struct work *work)
 {
     Raftogram__V1__ConfirmTotpResponse response = RAFTOGRAM__V1__CONFIRM_TOTP_RESPONSE__INIT;
     struct shown *shown = work->kept;
-    char *codes[SECOND_FACTOR_RECOVERY_CODES];
     for (size_t i = 0; i < SECOND_FACTOR_RECOVERY_CODES; i++) {
-        codes[i] = shown->recovery_codes[i];
+        PROTO_ADD_VALUE(&work->arena, &response, recovery_codes, shown->recovery_codes[i]);
     }
-    response.n_recovery_codes = SECOND_FACTOR_RECOVERY_CODES;
-    response.recovery_codes = codes;
     dispatch_finish_work(work, &response.base);
 }
 
 static void confirm_notify(struct reader_job *job, struct reader *reader)
 {
     struct work *work = CONTAINER_OF(job, struct work, job);
-    (void)reader;
     factor_send_notice(work, work->call->caller.principal->subject, true, confirm_respond);
 }
 
@@ -248,10 +231,9 @@ static void confirm_applied(struct work *work)
 {
     if (work->request.outcome == NODE_OK &&
         work->request.result.outcome == COMMAND_NO_SECOND_FACTOR) {
-        dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "NO_SECOND_FACTOR",
-                            "the setup has expired, or was not begun in this session: delete its "
-                            "entry in the app, and start again");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_FAILED_PRECONDITION, "NO_SECOND_FACTOR",
+                  "the setup has expired, or was not begun in this session: delete its "
+                  "entry in the app, and start again");
     } else if (!accounts_refuse_result(work)) {
         work_post(work, confirm_notify);
     }
@@ -316,7 +298,6 @@ static void remove_notify(struct reader_job *job, struct reader *reader)
     struct work *work = CONTAINER_OF(job, struct work, job);
     const Raftogram__V1__RemoveTotpRequest *request = (const void *)work->call->request;
     const char *caller = work->call->caller.principal->subject;
-    (void)reader;
     factor_send_notice(work, request->user_id[0] != '\0' ? request->user_id : caller, false,
                        remove_respond);
 }

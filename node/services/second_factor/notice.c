@@ -34,7 +34,7 @@ static bool take_turn(struct factor_notices *notices, const char *user_id)
 static void write_notice(const struct work *work, bool is_added, struct mail *mail)
 {
     const char *actor = work->call->caller.principal->subject;
-    struct buf site = {0};
+    SCOPED(buf) site = {};
     mail_append_site_name(work->dispatch, &site);
     mail->language = languages_choose(work->dispatch, bytes_of_text(mail->user_id));
     TRANSLATE(&mail->subject, mail->language,
@@ -42,7 +42,6 @@ static void write_notice(const struct work *work, bool is_added, struct mail *ma
                        : N_("Your second factor for {site} was removed"),
               "site", buf_text(&site));
     mail->subject.failed |= buf_failed(&site);
-    buf_finish(&site);
     mail_add_heading(mail, buf_bytes(&mail->subject));
     if (is_added) {
         MAIL_TRANSLATE(mail, N_("Your account {user} now needs a code from an authenticator app."),
@@ -65,7 +64,7 @@ void factor_send_notice(struct work *work, const char *user_id, bool is_added,
         respond(work);
         return;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     struct mail *mail = NULL;
     const int rc = chat_find_account(dispatch->chat, bytes_of_text(user_id), &memory, &account);
@@ -81,7 +80,6 @@ void factor_send_notice(struct work *work, const char *user_id, bool is_added,
         log_warn("accounts", "a change of a second factor was not mailed",
                  LOG_STR("event", "factor_notice_skipped"), LOG_STR("user", user_id));
     }
-    buf_finish(&memory);
     work->request.result.items = (struct bytes){0}; /* no longer valid on this thread */
     mail_send_notice(work, mail, respond);
 }
