@@ -1,5 +1,4 @@
 /* SetEmoji, DeleteEmoji, ListEmoji and GetEmoji. */
-#include "base/array.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/image.h"
@@ -8,8 +7,8 @@
 #include "chat/emoji/emoji.h"
 #include "chat/records/record_queries.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_fields.h"
 #include "markup/markup.h"
-#include "services/accounts/accounts.h"
 #include "services/emoji/emoji.h"
 
 #include <stdio.h>
@@ -17,18 +16,8 @@
 
 #define NAMES_MAX 100 /* in a ListEmojiRequest */
 #define ESCAPED_BYTES (PERCENT_ESCAPE_BYTES * EMOJI_NAME_BYTES_MAX + 1)
-#define URL_BYTES (sizeof(EMOJI_PATH) + ESCAPED_BYTES + (size_t)2 * EMOJI_VERSION_BYTES)
 
-/* An emoji of a response. */
-struct row {
-    Raftogram__V1__Emoji message;
-    char name[EMOJI_NAME_BYTES_MAX + 1];
-    char url[URL_BYTES];
-    char alias_of[EMOJI_TARGET_BYTES_MAX + 1];
-    char creator_id[ACCOUNT_SUBJECT_BYTES_MAX + 1];
-};
-
-static void write_url(struct bytes name, struct bytes version, char out[URL_BYTES])
+static char *url_of(struct arena *arena, struct bytes name, struct bytes version)
 {
     char digits[2 * EMOJI_VERSION_BYTES + 1];
     hex_write(version.data, version.size, digits);
@@ -38,40 +27,26 @@ static void write_url(struct bytes name, struct bytes version, char out[URL_BYTE
         used += (size_t)snprintf(escaped + used, sizeof(escaped) - used,
                                  byte < 0x80 ? "%c" : "%%%02X", byte);
     }
-    (void)snprintf(out, URL_BYTES, EMOJI_PATH "%s/%s", escaped, digits);
+    return arena_printf(arena, EMOJI_PATH "%s/%s", escaped, digits);
 }
 
-static void copy_text(struct bytes text, char *out)
-{
-    if (text.size > 0) {
-        memcpy(out, text.data, text.size);
-    }
-}
-
-static int row_init(struct row *row, struct bytes name, struct bytes value)
+static int fill_emoji(struct work *work, struct bytes name, struct bytes value,
+                      Raftogram__V1__Emoji *out)
 {
     struct emoji emoji;
     const int rc = RECORD_DECODE(emoji_record, value, &emoji);
-    *row = (struct row){.message = RAFTOGRAM__V1__EMOJI__INIT};
-    copy_text(name, row->name);
-    copy_text(emoji.alias_of, row->alias_of);
-    copy_text(emoji.creator_id, row->creator_id);
+    if (rc != 0) {
+        return rc;
+    }
+    out->name = arena_text(&work->arena, name);
+    out->alias_of = arena_text(&work->arena, emoji.alias_of);
     if (emoji.version.size > 0) {
-        write_url(emoji_image_name(name, &emoji), emoji.version, row->url);
+        out->url = url_of(&work->arena, emoji_image_name(name, &emoji), emoji.version);
     }
-    return rc;
-}
-
-/* Valid while the row stays in its place. */
-static Raftogram__V1__Emoji *row_message(struct row *row, const struct work *work)
-{
-    row->message.name = row->name;
-    row->message.url = row->url;
-    row->message.alias_of = row->alias_of;
     if (!principal_is_guest(work->call->caller.principal)) {
-        row->message.creator_id = row->creator_id;
+        out->creator_id = arena_text(&work->arena, emoji.creator_id);
     }
-    return &row->message;
+    return 0;
 }
 
 /* ---- SetEmoji and DeleteEmoji ---- */
@@ -106,9 +81,7 @@ static bool prepare_image(struct work *work, struct bytes name, struct bytes ima
 {
     const char *problem = emoji_find_image_problem(image);
     if (problem != NULL) {
-        char text[96];
-        (void)snprintf(text, sizeof(text), "image %s", problem);
-        return work_refuse_field(work, "INVALID_FIELD", text);
+        return work_fail(work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "image %s", problem);
     }
     return prepare_change(
         work, (struct emoji_change){.operation = EMOJI_ADD_IMAGE, .name = name, .content = image});
@@ -152,15 +125,10 @@ static void set_applied(struct work *work)
         return;
     }
     const Raftogram__V1__SetEmojiRequest *request = (const void *)work->call->request;
-    struct row row;
-    const int rc = row_init(&row, bytes_of_text(request->name), work->request.result.items);
-    if (rc != 0) {
-        work_finish_with_error(work, rc);
-        return;
-    }
     Raftogram__V1__SetEmojiResponse response = RAFTOGRAM__V1__SET_EMOJI_RESPONSE__INIT;
-    response.emoji = row_message(&row, work);
-    dispatch_finish_work(work, &response.base);
+    const int rc = fill_emoji(work, bytes_of_text(request->name), work->request.result.items,
+                              PROTO_SET(&work->arena, &response, emoji));
+    work_respond(work, rc, &response.base);
 }
 
 static bool delete_prepare(struct work *work)
@@ -171,23 +139,14 @@ static bool delete_prepare(struct work *work)
            prepare_change(work, (struct emoji_change){.operation = EMOJI_DELETE, .name = name});
 }
 
-static void delete_applied(struct work *work)
-{
-    if (!work_refuse_result(work)) {
-        Raftogram__V1__DeleteEmojiResponse response = RAFTOGRAM__V1__DELETE_EMOJI_RESPONSE__INIT;
-        dispatch_finish_work(work, &response.base);
-    }
-}
-
 /* ---- ListEmoji ---- */
 
 struct listing {
+    struct work *work;
     struct bytes after;
     struct bytes query;
     size_t limit;
-    struct row *rows;
-    size_t count;
-    size_t capacity;
+    Raftogram__V1__ListEmojiResponse response;
 };
 
 /* Errors: also ERR_FULL, for a match beyond the page. */
@@ -197,11 +156,11 @@ static int take_row(struct listing *listing, struct bytes name, struct bytes val
         memmem(name.data, name.size, listing->query.data, listing->query.size) == NULL) {
         return 0;
     }
-    if (listing->count == listing->limit) {
+    if (listing->response.n_emoji == listing->limit) {
         return ERR_FULL;
     }
-    const int rc = ARRAY_RESERVE(&listing->rows, listing->count, &listing->capacity);
-    return rc != 0 ? rc : row_init(&listing->rows[listing->count++], name, value);
+    return fill_emoji(listing->work, name, value,
+                      PROTO_ADD(&listing->work->arena, &listing->response, emoji));
 }
 
 static int take_record(void *listing, struct bytes key, struct bytes value)
@@ -247,12 +206,6 @@ static int list_named(struct work *work, struct listing *listing)
     return rc;
 }
 
-static bool prepare_read(struct work *work)
-{
-    work->request.kind = NODE_REQUEST_READ;
-    return accounts_check_enabled(work);
-}
-
 static bool list_prepare(struct work *work)
 {
     const Raftogram__V1__ListEmojiRequest *request = (const void *)work->call->request;
@@ -264,51 +217,40 @@ static bool list_prepare(struct work *work)
         return work_refuse_field(work, "INVALID_FIELD",
                                  "after_name and query must be at most 62 bytes");
     }
-    return prepare_read(work);
+    return accounts_prepare_read(work);
 }
 
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListEmojiRequest *request = (const void *)work->call->request;
-    struct listing listing = {.after = bytes_of_text(request->after_name),
+    struct listing listing = {.work = work,
+                              .after = bytes_of_text(request->after_name),
                               .query = bytes_of_text(request->query),
-                              .limit = work_clamp_limit(request->limit)};
+                              .limit = work_clamp_limit(request->limit),
+                              .response = RAFTOGRAM__V1__LIST_EMOJI_RESPONSE__INIT};
     const int rc = request->n_names > 0 ? list_named(work, &listing)
                                         : list_all(work->dispatch->chat, &listing);
-    if (rc == 0 || rc == ERR_FULL) {
-        Raftogram__V1__Emoji *messages[PAGE_LIMIT_MAX];
-        for (size_t i = 0; i < listing.count; i++) {
-            messages[i] = row_message(&listing.rows[i], work);
-        }
-        Raftogram__V1__ListEmojiResponse response = RAFTOGRAM__V1__LIST_EMOJI_RESPONSE__INIT;
-        response.emoji = messages;
-        response.n_emoji = listing.count;
-        response.has_more = rc == ERR_FULL;
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
-    }
-    free(listing.rows);
+    listing.response.has_more = rc == ERR_FULL;
+    work_respond(work, rc == ERR_FULL ? 0 : rc, &listing.response.base);
 }
 
 /* ---- GetEmoji ---- */
 
 /* The version is computed again, because the two records may be of different moments. */
-static int read_image(struct chat *chat, struct bytes name, struct buf *out, char url[URL_BYTES])
+static int read_image(struct work *work, struct bytes name, struct buf *out, char **url)
 {
     SCOPED(buf) memory = {};
     struct emoji emoji;
-    int rc = CHAT_FIND(chat, &memory, &emoji, emoji_record, name);
-    if (rc == 0) {
-        name = emoji_image_name(name, &emoji);
-        buf_reset(out);
-        rc = emoji.version.size > 0
-                 ? chat_get_record(chat, RECORD_KEY(emoji_image_record, name), out)
-                 : ERR_NOT_FOUND;
+    int rc = CHAT_FIND(work->dispatch->chat, &memory, &emoji, emoji_record, name);
+    if (rc != 0 || emoji.version.size == 0) {
+        return rc != 0 ? rc : ERR_NOT_FOUND;
     }
+    name = emoji_image_name(name, &emoji);
+    buf_reset(out);
+    rc = chat_get_record(work->dispatch->chat, RECORD_KEY(emoji_image_record, name), out);
     if (rc == 0) {
         uint8_t version[ACCOUNT_KEY_BYTES];
-        write_url(name, emoji_version_of(buf_bytes(out), version), url);
+        *url = url_of(&work->arena, name, emoji_version_of(buf_bytes(out), version));
     }
     return rc;
 }
@@ -318,9 +260,7 @@ static void refuse_absent(struct work *work, struct bytes name)
 {
     if (emoji_is_name(name) &&
         chat_get_record(work->dispatch->chat, RECORD_KEY(emoji_deleted_record, name), NULL) == 0) {
-        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "EMOJI_DELETED",
-                            "this emoji was deleted");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_NOT_FOUND, "EMOJI_DELETED", "this emoji was deleted");
     } else {
         (void)work_refuse(work, COMMAND_EMOJI_NOT_FOUND);
     }
@@ -330,9 +270,9 @@ static void get_read(struct work *work)
 {
     const Raftogram__V1__GetEmojiRequest *request = (const void *)work->call->request;
     const struct bytes name = bytes_of_text(request->name);
-    char url[URL_BYTES];
-    const int rc = emoji_is_name(name) ? read_image(work->dispatch->chat, name, &work->command, url)
-                                       : ERR_NOT_FOUND;
+    char *url = NULL;
+    const int rc =
+        emoji_is_name(name) ? read_image(work, name, &work->command, &url) : ERR_NOT_FOUND;
     if (rc == ERR_NOT_FOUND) {
         refuse_absent(work, name);
         return;
@@ -354,10 +294,11 @@ const struct method_row emoji_methods[] = {
            set_prepare, set_applied, .request_size = DISPATCH_REQUEST_LARGE,
            .activity = "Changing an emoji"),
     METHOD(DELETE_EMOJI, "DeleteEmoji", ANY_CALLER,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_IRREVERSIBLE, delete_prepare, delete_applied,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_IRREVERSIBLE, delete_prepare, work_respond_empty,
            .activity = "Changing an emoji"),
     METHOD(LIST_EMOJI, "ListEmoji", ANY_CALLER, 0, list_prepare, work_finish_with_outcome,
            list_read),
-    METHOD(GET_EMOJI, "GetEmoji", ANY_CALLER, 0, prepare_read, work_finish_with_outcome, get_read),
+    METHOD(GET_EMOJI, "GetEmoji", ANY_CALLER, 0, accounts_prepare_read, work_finish_with_outcome,
+           get_read),
     {0},
 };
