@@ -1,11 +1,10 @@
 /* GetActivity, and the rule for the nodes' reports of who is active. */
 #include "base/cluster_time.h"
-#include "base/errors.h"
 #include "chat/activity/activity_queries.h"
 #include "chat/channels/conversation.h"
 #include "dispatch/command_rows.h"
+#include "dispatch/login/account_fields.h"
 #include "raftogram/v1/accounts.pb-c.h"
-#include "services/accounts/accounts.h"
 #include "services/activity/activity.h"
 
 #include <stdlib.h>
@@ -40,24 +39,19 @@ static int count_some(struct chat *chat, struct counting *counting, bool *has_mo
 
 static void respond(struct work *work, const struct activity_weeks *counted)
 {
-    Raftogram__V1__ActivityWeek weeks[ACTIVITY_WEEKS];
-    Raftogram__V1__ActivityWeek *list[ACTIVITY_WEEKS];
-    for (int i = 0; i < ACTIVITY_WEEKS; i++) {
-        list[i] = &weeks[i];
-        raftogram__v1__activity_week__init(list[i]);
-        weeks[i].start_unix_ms = counted->start_ms + i * ACTIVITY_WEEK_MS;
-        weeks[i].message_count = counted->counts[i];
-    }
     Raftogram__V1__GetActivityResponse response = RAFTOGRAM__V1__GET_ACTIVITY_RESPONSE__INIT;
-    response.n_weeks = ACTIVITY_WEEKS;
-    response.weeks = list;
+    for (int i = 0; i < ACTIVITY_WEEKS; i++) {
+        Raftogram__V1__ActivityWeek *week = PROTO_ADD(&work->arena, &response, weeks);
+        week->start_unix_ms = counted->start_ms + i * ACTIVITY_WEEK_MS;
+        week->message_count = counted->counts[i];
+    }
     dispatch_finish_work(work, &response.base);
 }
 
 static void run_slice(struct reader_job *job, struct reader *reader)
 {
     struct work *work = CONTAINER_OF(job, struct work, job);
-    struct counting *counting = work->progress;
+    struct counting *counting = work->kept;
     bool has_more = false;
     const int rc = count_some(work->dispatch->chat, counting, &has_more);
     if (rc != 0) {
@@ -66,33 +60,22 @@ static void run_slice(struct reader_job *job, struct reader *reader)
         respond(work, &counting->weeks);
     } else if (clock_monotonic_ns(clock_system()) < work->request.deadline_ns) {
         work_post(work, run_slice);
-        return;
     } else {
         work->request.outcome = NODE_DEADLINE;
         work_finish_with_outcome(work);
     }
-    free(counting);
-}
-
-static bool get_activity_prepare(struct work *work)
-{
-    work->request.kind = NODE_REQUEST_READ;
-    return accounts_check_enabled(work);
 }
 
 static void get_activity_read(struct work *work)
 {
-    struct counting *counting = work->progress = calloc(1, sizeof(*counting));
-    if (counting == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
+    struct counting *counting = NEW(struct counting);
+    work_keep(work, counting, free);
     counting->weeks = activity_weeks_until(cluster_time_ms());
     run_slice(&work->job, NULL);
 }
 
 static const struct method_row methods[] = {
-    METHOD(GET_ACTIVITY, "GetActivity", AUTH_USERS, 0, get_activity_prepare,
+    METHOD(GET_ACTIVITY, "GetActivity", AUTH_USERS, 0, accounts_prepare_read,
            work_finish_with_outcome, get_activity_read),
     {0},
 };

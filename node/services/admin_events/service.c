@@ -1,30 +1,23 @@
 /* ListAdminEvents. */
 #include "base/errors.h"
 #include "base/hex.h"
-#include "base/memory.h"
 #include "base/percent.h"
 #include "chat/admin_events/admin_event.h"
 #include "chat/make_private/move_queries.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_fields.h"
 #include "raftogram/v1/accounts.pb-c.h"
-#include "services/accounts/accounts.h"
 #include "services/admin_events/admin_events.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define TOKEN_BYTES (EVENT_LISTS * sizeof(uint64_t)) /* a cursor, before its hex encoding */
 #define SLICE_EVENTS_MAX 256
 #define SLICES_MAX 400 /* of a call, whose page may then be short */
 
-struct row {
-    Raftogram__V1__AdminEvent event;
-    char texts[];
-};
-
 struct page {
+    struct arena *arena;
     struct chat *chat;
     bool shows_private;
     struct bytes actor_id; /* empty: any, as the next */
@@ -32,8 +25,7 @@ struct page {
     struct admin_event_cursor cursor;
     size_t slice_count;
     size_t limit;
-    size_t count;
-    Raftogram__V1__AdminEvent *events[PAGE_LIMIT_MAX]; /* each is a struct row */
+    Raftogram__V1__ListAdminEventsResponse response;
 };
 
 static bool read_token(const char *text, struct admin_event_cursor *out)
@@ -61,8 +53,7 @@ static bool list_prepare(struct work *work)
 {
     const Raftogram__V1__ListAdminEventsRequest *request = (const void *)work->call->request;
     struct admin_event_cursor cursor;
-    work->request.kind = NODE_REQUEST_READ;
-    return accounts_check_enabled(work) &&
+    return accounts_prepare_read(work) &&
            (read_token(request->page_token, &cursor) ||
             work_refuse_field(work, "INVALID_FIELD",
                               "page_token must be the next_page_token of an earlier response"));
@@ -126,44 +117,23 @@ static int hide_listed_channels(struct chat *chat, struct bytes detail, struct b
     return rc == 0 && buf_failed(out) ? ERR_NOMEM : rc;
 }
 
-/* Returns the copy, and moves `*at` past its NUL. */
-static char *put_text(char **at, struct bytes text)
-{
-    char *copy = *at;
-    if (text.size > 0) {
-        memcpy(copy, text.data, text.size);
-    }
-    copy[text.size] = '\0';
-    *at += text.size + 1;
-    return copy;
-}
-
-static int add_row(struct page *page, const struct admin_event *event)
+static void add_row(struct page *page, const struct admin_event *event)
 {
     const struct bytes detail = event->channel_id.size > 0 ? event->channel_id : event->detail;
-    char merged[64] = "";
-    if (event->merged_count > 0) {
-        (void)snprintf(merged, sizeof(merged), "%stimes=%" PRIu64 " lastUnixMs=%" PRIu64,
-                       detail.size > 0 ? " " : "", event->merged_count + 1, event->last_unix_ms);
-    }
-    struct row *row = malloc(sizeof(*row) + event->actor_id.size + event->method.size +
-                             event->target.size + detail.size + strlen(merged) + 4);
-    if (row == NULL) {
-        return ERR_NOMEM;
-    }
-    char *at = row->texts;
-    raftogram__v1__admin_event__init(&row->event);
-    row->event.unix_ms = (int64_t)event->unix_ms;
-    row->event.actor_id = put_text(&at, event->actor_id);
-    row->event.method = put_text(&at, event->method);
-    row->event.target = put_text(&at, event->target);
+    Raftogram__V1__AdminEvent *row = PROTO_ADD(page->arena, &page->response, events);
+    row->unix_ms = (int64_t)event->unix_ms;
+    row->actor_id = arena_text(page->arena, event->actor_id);
+    row->method = arena_text(page->arena, event->method);
+    row->target = arena_text(page->arena, event->target);
     if (detail.size > 0 || event->merged_count > 0) {
-        row->event.change_case = RAFTOGRAM__V1__ADMIN_EVENT__CHANGE_DETAIL;
-        row->event.detail = put_text(&at, detail);
-        memcpy(row->event.detail + detail.size, merged, strlen(merged) + 1);
+        row->change_case = RAFTOGRAM__V1__ADMIN_EVENT__CHANGE_DETAIL;
+        row->detail = arena_text(page->arena, detail);
     }
-    page->events[page->count++] = &row->event;
-    return 0;
+    if (event->merged_count > 0) {
+        row->detail =
+            arena_printf(page->arena, "%s%stimes=%" PRIu64 " lastUnixMs=%" PRIu64, row->detail,
+                         detail.size > 0 ? " " : "", event->merged_count + 1, event->last_unix_ms);
+    }
 }
 
 static bool matches(const struct page *page, const struct admin_event *event)
@@ -189,7 +159,7 @@ static int consider(void *context, const struct admin_event *event)
     if (rc != 0 || !matches(page, &shown)) {
         return rc;
     }
-    if (page->count == page->limit) {
+    if (page->response.n_events == page->limit) {
         return ERR_FULL;
     }
     SCOPED(buf) detail = {};
@@ -197,16 +167,17 @@ static int consider(void *context, const struct admin_event *event)
         rc = hide_listed_channels(page->chat, event->detail, &detail);
         shown.detail = buf_bytes(&detail);
     }
-    rc = rc == 0 ? add_row(page, &shown) : rc;
+    if (rc == 0) {
+        add_row(page, &shown);
+    }
     return rc;
 }
 
 static void list_slice(struct reader_job *job, struct reader *reader)
 {
     struct work *work = CONTAINER_OF(job, struct work, job);
-    struct page *page = work->kept;
+    struct page *page = work->progress;
     bool has_more = false;
-    (void)reader;
     const int rc = chat_walk_admin_events(page->chat, &page->cursor, SLICE_EVENTS_MAX, consider,
                                           page, &has_more);
     if (rc != 0 && rc != ERR_FULL) {
@@ -217,38 +188,25 @@ static void list_slice(struct reader_job *job, struct reader *reader)
         work_post(work, list_slice);
         return;
     }
-    char token[2 * TOKEN_BYTES + 1] = "";
     if (has_more) {
-        write_token(&page->cursor, token);
+        page->response.next_page_token = arena_new(page->arena, 2 * TOKEN_BYTES + 1);
+        write_token(&page->cursor, page->response.next_page_token);
     }
-    Raftogram__V1__ListAdminEventsResponse response =
-        RAFTOGRAM__V1__LIST_ADMIN_EVENTS_RESPONSE__INIT;
-    response.n_events = page->count;
-    response.events = page->events;
-    response.next_page_token = token;
-    dispatch_finish_work(work, &response.base);
-}
-
-static void destroy_page(void *kept)
-{
-    struct page *page = kept;
-    for (size_t i = 0; i < page->count; i++) {
-        free(page->events[i]);
-    }
-    free(page);
+    dispatch_finish_work(work, &page->response.base);
 }
 
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListAdminEventsRequest *request = (const void *)work->call->request;
-    struct page *page = NEW(struct page);
-    page->chat = work->dispatch->chat;
-    page->shows_private = channel_access_manages_private(work);
-    page->actor_id = bytes_of_text(request->actor_id);
-    page->target = bytes_of_text(request->target);
-    page->limit = work_clamp_limit(request->limit);
+    struct page *page = work->progress = ARENA_NEW(&work->arena, struct page);
+    *page = (struct page){.arena = &work->arena,
+                          .chat = work->dispatch->chat,
+                          .shows_private = channel_access_manages_private(work),
+                          .actor_id = bytes_of_text(request->actor_id),
+                          .target = bytes_of_text(request->target),
+                          .limit = work_clamp_limit(request->limit),
+                          .response = RAFTOGRAM__V1__LIST_ADMIN_EVENTS_RESPONSE__INIT};
     (void)read_token(request->page_token, &page->cursor);
-    work_keep(work, page, destroy_page);
     list_slice(&work->job, NULL);
 }
 

@@ -102,14 +102,6 @@ static bool export_prepare(struct work *work)
     return work_prepare_encoded(work);
 }
 
-static void export_applied(struct work *work)
-{
-    Raftogram__V1__ExportResponse response = RAFTOGRAM__V1__EXPORT_RESPONSE__INIT;
-    if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, &response.base);
-    }
-}
-
 static bool export_event(const struct command *command, struct admin_event *out)
 {
     return command->kind == COMMAND_EXPORT && admin_event_defer(out);
@@ -122,7 +114,7 @@ static enum node_outcome check(const struct leader_check *leader, const struct c
 
 static const struct method_row methods[] = {
     METHOD(EXPORT, "Export", AUTH_BACKUP, METHOD_WRITES | METHOD_AUDITED | METHOD_TARGET_OPTIONAL,
-           export_prepare, export_applied, .request_size = DISPATCH_REQUEST_LARGE,
+           export_prepare, work_respond_empty, .request_size = DISPATCH_REQUEST_LARGE,
            .event = export_event, .format = COMMAND_EVIDENCE_FORMAT),
     {0},
 };

@@ -62,17 +62,15 @@ static int propose_sweep(struct job_step *step, struct sweeping *sweeping)
             &(struct hold_change){.operation = HOLD_SWEEP, .items = buf_bytes(&keys)},
             step->command);
     }
-    rc = buf_failed(&keys) ? ERR_NOMEM : rc;
-    return rc;
+    return buf_failed(&keys) ? ERR_NOMEM : rc;
 }
 
 /* Errors: ERR_NOT_FOUND (none is due). */
 static int sweep(struct job_step *step, struct sweeping *sweeping)
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     const int rc = chat_get_record(step->chat, RECORD_KEY(hold_sweep_record), &value);
     const uint64_t round = rc == 0 && value.size == sizeof(round) ? load_u64(value.data) : 0;
-    buf_finish(&value);
     if (round == 0) {
         return rc != 0 ? rc : ERR_CORRUPT;
     }
