@@ -7,7 +7,6 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
-#include "base/errors.h"
 #include "base/log.h"
 #include "base/unconst.h"
 #include "dispatch/handler.h"
@@ -160,72 +159,30 @@ static struct agreement_key *find_key(struct agreement *agreement, uint64_t name
 
 /* ---- reports ---- */
 
-struct difference_row {
-    Raftogram__V1__ConfigDifference message;
-    Raftogram__V1__NodeGroup groups[CLUSTER_MEMBERS_MAX];
-    Raftogram__V1__NodeGroup *list[CLUSTER_MEMBERS_MAX];
-    char *node_ids[CLUSTER_MEMBERS_MAX];
-};
-
-struct report {
-    Raftogram__V1__ConfigDifference *list[AGREEMENT_KEYS_MAX];
-    struct difference_row rows[];
-};
-
-/* Returns their number. */
-static size_t list_node_ids(const struct view *view, uint32_t positions, char **out)
-{
-    size_t count = 0;
-    RAFT_FOR_EACH (i, positions) {
-        out[count++] = view->members[i].node_id;
-    }
-    return count;
-}
-
-static void fill_report(struct agreement *agreement, const struct view *view, struct report *report)
-{
-    size_t filled = 0;
-    for (size_t i = 0; i < agreement->key_count; i++) {
-        struct group groups[CLUSTER_MEMBERS_MAX];
-        const size_t count = find_groups(&agreement->keys[i], view, groups);
-        if (count < 2) {
-            continue;
-        }
-        struct difference_row *row = &report->rows[filled];
-        report->list[filled++] = &row->message;
-        raftogram__v1__config_difference__init(&row->message);
-        row->message.key = agreement->keys[i].name;
-        row->message.n_groups = count;
-        row->message.groups = row->list;
-        char **node_ids = row->node_ids;
-        for (size_t j = 0; j < count; j++) {
-            row->list[j] = &row->groups[j];
-            raftogram__v1__node_group__init(&row->groups[j]);
-            row->groups[j].node_ids = node_ids;
-            row->groups[j].n_node_ids = list_node_ids(view, groups[j].positions, node_ids);
-            node_ids += row->groups[j].n_node_ids;
-        }
-    }
-}
-
-int agreement_fill_report(struct dispatch *dispatch, Raftogram__V1__StatusResponse *response,
-                          void **memory)
+void agreement_fill_report(struct dispatch *dispatch, struct arena *arena,
+                           Raftogram__V1__StatusResponse *response)
 {
     struct agreement *agreement = agreement_of(dispatch);
     struct view view;
     take_view(dispatch, &view);
     pthread_mutex_lock(&agreement->lock);
-    const size_t count = count_differences(agreement, &view, NULL);
-    struct report *report =
-        count > 0 ? malloc(sizeof(*report) + count * sizeof(report->rows[0])) : NULL;
-    if (report != NULL) {
-        fill_report(agreement, &view, report);
-        response->n_config_differences = count;
-        response->config_differences = report->list;
+    for (size_t i = 0; i < agreement->key_count; i++) {
+        struct group groups[CLUSTER_MEMBERS_MAX];
+        const size_t count = find_groups(&agreement->keys[i], &view, groups);
+        if (count < 2) {
+            continue;
+        }
+        Raftogram__V1__ConfigDifference *difference =
+            PROTO_ADD(arena, response, config_differences);
+        difference->key = agreement->keys[i].name;
+        for (size_t j = 0; j < count; j++) {
+            Raftogram__V1__NodeGroup *group = PROTO_ADD(arena, difference, groups);
+            RAFT_FOR_EACH (position, groups[j].positions) {
+                PROTO_ADD_VALUE(arena, group, node_ids, view.members[position].node_id);
+            }
+        }
     }
     pthread_mutex_unlock(&agreement->lock);
-    *memory = report;
-    return count > 0 && report == NULL ? ERR_NOMEM : 0;
 }
 
 void agreement_find_gaps(struct dispatch *dispatch, const char *key, struct agreement_gaps *out)
@@ -243,8 +200,8 @@ void agreement_find_gaps(struct dispatch *dispatch, const char *key, struct agre
         positions |= groups[i].digest == 0 ? groups[i].positions : 0;
     }
     *out = (struct agreement_gaps){0};
-    out->count = list_node_ids(&view, positions, out->node_ids);
     RAFT_FOR_EACH (i, positions) {
+        out->node_ids[out->count++] = view.members[i].node_id;
         out->has_leader |= view.members[i].number == view.leader;
     }
 }

@@ -10,16 +10,16 @@
 #define AGREEMENT_KEYS_MAX 256
 #define AGREEMENT_KEY_BYTES_MAX 63
 
+struct arena;
 struct dispatch;
 
 extern const struct service agreement_service;
 
 /* ---- for other services ---- */
 
-/* Sets config_differences. Returns their memory, for free() once the response is encoded.
- * Errors: ERR_NOMEM. */
-[[nodiscard]] int agreement_fill_report(struct dispatch *dispatch,
-                                        Raftogram__V1__StatusResponse *response, void **memory);
+/* Sets config_differences. */
+void agreement_fill_report(struct dispatch *dispatch, struct arena *arena,
+                           Raftogram__V1__StatusResponse *response);
 
 struct agreement_gaps {
     char *node_ids[CLUSTER_MEMBERS_MAX]; /* sorted; valid as long as the process */

@@ -4,8 +4,6 @@
 #include "base/thread.h"
 #include "services/backups/board.h"
 
-#include <stdlib.h>
-
 #define CALLERS_MAX 16
 #define PATIENCE_NS (15 * NS_PER_S) /* with a silent destination; more than the S3 client's */
 #define LOOK_NS (200 * NS_PER_MS)
@@ -51,7 +49,7 @@ static void wait_apart(void *context)
     struct work *work = context;
     struct board *board = board_of(work->dispatch);
     const Raftogram__V1__TakeBackupRequest *request = (const void *)work->call->request;
-    await_run(board, request->take_ownership, &work->call->status, work->kept);
+    await_run(board, request->take_ownership, &work->call->status, work->progress);
     atomic_fetch_sub(&board->callers, 1);
     work->request.done(&work->request);
 }
@@ -60,21 +58,19 @@ static void begin(struct work *work)
 {
     struct board *board = board_of(work->dispatch);
     if (board->options.config == NULL) {
-        dispatch_status_set(
-            &work->call->status, DISPATCH_FAILED_PRECONDITION, "BACKUPS_DISABLED", "%s",
-            isolation_is_on() ? "backups are off, because " ISOLATION_REASON
-                              : "this node has no destination: set backups.dir or backups.s3");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_FAILED_PRECONDITION, "BACKUPS_DISABLED", "%s",
+                  isolation_is_on()
+                      ? "backups are off, because " ISOLATION_REASON
+                      : "this node has no destination: set backups.dir or backups.s3");
         return;
     }
     work->is_local = true;
-    work_keep(work, calloc(1, sizeof(struct backups_taken)), free);
-    if (atomic_fetch_add(&board->callers, 1) >= CALLERS_MAX || work->kept == NULL ||
+    work->progress = ARENA_NEW(&work->arena, struct backups_taken);
+    if (atomic_fetch_add(&board->callers, 1) >= CALLERS_MAX ||
         dispatch_run_apart(work->dispatch, wait_apart, work) != 0) {
         atomic_fetch_sub(&board->callers, 1);
-        dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
-                            "too many calls are waiting for a backup: try again later");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                  "too many calls are waiting for a backup: try again later");
     }
 }
 
@@ -87,7 +83,7 @@ static void take_applied(struct work *work)
     } else if (work->call->status.code != DISPATCH_OK) {
         dispatch_finish_work(work, NULL);
     } else {
-        struct backups_taken *taken = work->kept;
+        struct backups_taken *taken = work->progress;
         Raftogram__V1__TakeBackupResponse response = RAFTOGRAM__V1__TAKE_BACKUP_RESPONSE__INIT;
         response.backup_id = taken->backup.id;
         response.unix_ms = taken->backup.unix_ms;

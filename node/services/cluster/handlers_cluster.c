@@ -67,14 +67,8 @@ static void status_applied(struct work *work)
     peer_reports_init(&peers, work->dispatch);
     response.n_peer_reports = peers.count;
     response.peer_reports = peers.list;
-    void *differences;
-    rc = agreement_fill_report(work->dispatch, &response, &differences);
-    if (rc != 0) {
-        work_finish_with_error(work, rc);
-    } else {
-        dispatch_finish_work(work, &response.base);
-    }
-    free(differences);
+    agreement_fill_report(work->dispatch, &work->arena, &response);
+    dispatch_finish_work(work, &response.base);
     peer_reports_finish(&peers);
     own_report_finish(&own);
 }

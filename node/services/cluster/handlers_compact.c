@@ -11,16 +11,8 @@
 #include "services/people/people.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 
 #define PEOPLE_WAIT_NS (30 * NS_PER_S)
-
-static bool compact_prepare(struct work *work)
-{
-    work->request.kind = NODE_REQUEST_READ;
-    return true;
-}
 
 static void set_status(struct dispatch_status *status, int rc, const char *reason)
 {
@@ -106,7 +98,7 @@ static void erase_after_deletions(void *context)
 {
     struct work *work = context;
     bool are_people_erased = people_await_erasure(work, "", PEOPLE_WAIT_NS);
-    struct compaction *compaction = work->kept;
+    struct compaction *compaction = work->progress;
     bool is_swept = file_erasure_run(work->dispatch, work->call, &work->call->status);
     compaction->applied_index = chat_applied(work->dispatch->chat);
     if (is_swept) {
@@ -128,12 +120,7 @@ static void erase_after_deletions(void *context)
 static void begin_erasure(struct work *work)
 {
     struct dispatch *dispatch = work->dispatch;
-    struct compaction *compaction = calloc(1, sizeof(*compaction));
-    work_keep(work, compaction, free);
-    if (compaction == NULL) {
-        erased(work, ERR_NOMEM, error_text(ERR_NOMEM));
-        return;
-    }
+    struct compaction *compaction = work->progress = ARENA_NEW(&work->arena, struct compaction);
     compaction->applied_index = chat_applied(dispatch->chat);
     if (!chat_has_files(dispatch->chat) &&
         chat_find_erasure(dispatch->chat, (struct bytes){0}) == ERR_NOT_FOUND) {
@@ -151,7 +138,8 @@ static void begin_erasure(struct work *work)
 
 static uint64_t count_deleted_objects(const struct work *work)
 {
-    return work->kept != NULL ? ((const struct compaction *)work->kept)->deleted_objects : 0;
+    return work->progress != NULL ? ((const struct compaction *)work->progress)->deleted_objects
+                                  : 0;
 }
 
 /* The objects are gone although the call fails, and a repetition would not count them. */
@@ -169,21 +157,15 @@ static void fail(struct work *work)
 static void respond(struct work *work)
 {
     size_t damaged_count;
+    buf_reset(&work->command);
     const int rc = copy_erasure_find_damaged(work->dispatch, &work->command, &damaged_count);
     if (rc != 0) {
         dispatch_status_of_error(rc, &work->call->status);
         fail(work);
         return;
     }
-    char *paths[COPY_ERASURE_DAMAGED_MAX];
-    char *at = (char *)work->command.data;
-    for (size_t i = 0; i < damaged_count; i++) {
-        paths[i] = at;
-        at += strlen(at) + 1;
-    }
     Raftogram__V1__CompactResponse response = RAFTOGRAM__V1__COMPACT_RESPONSE__INIT;
-    response.n_damaged_folders = damaged_count;
-    response.damaged_folders = paths;
+    PROTO_ADD_TEXTS(&work->arena, &response, damaged_folders, buf_bytes(&work->command));
     response.deleted_object_count = count_deleted_objects(work);
     if (response.deleted_object_count > 0) {
         response.objects_case = RAFTOGRAM__V1__COMPACT_RESPONSE__OBJECTS_DELETED_OBJECT_COUNT;
@@ -221,7 +203,7 @@ static void compact_applied(struct work *work)
     } else if (work->call->status.code != DISPATCH_OK) {
         fail(work);
     } else {
-        const struct compaction *compaction = work->kept;
+        const struct compaction *compaction = work->progress;
         atomic_store(&cluster_state_of(work->dispatch)->disk_erasure.compacted_index,
                      compaction->applied_index);
         respond(work);
@@ -230,6 +212,6 @@ static void compact_applied(struct work *work)
 
 const struct method_row compact_methods[] = {
     METHOD(COMPACT, "Compact", AUTH_OPERATE, METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE,
-           compact_prepare, compact_applied),
+           work_prepare_read, compact_applied),
     {0},
 };

@@ -397,9 +397,8 @@ static void verify_applied(struct work *work)
     bool has_room = atomic_fetch_add(&cluster_state_of(dispatch)->verify.waiters, 1) < WAITERS_MAX;
     if (!has_room || dispatch_run_apart(dispatch, run, work) != 0) {
         atomic_fetch_sub(&cluster_state_of(dispatch)->verify.waiters, 1);
-        dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
-                            "too many comparisons are under way: try again later");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                  "too many comparisons are under way: try again later");
     }
 }
 
