@@ -80,8 +80,7 @@ static void add_row(struct table *table, const struct backups_entry *entry, size
 
 static void print_table(const struct series_session *session)
 {
-    static const char *const headers[] = {"ID", "TAKEN", "INDEX", "STATE HASH", "HOST", "NOTE"};
-    SCOPED(table) table = {.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
+    SCOPED(table) table = TABLE("ID", "TAKEN", "INDEX", "STATE HASH", "HOST", "NOTE");
     for (size_t i = 0; i < session->count; i++) {
         add_row(&table, &session->entries[i], history_number(session, &session->entries[i]));
     }

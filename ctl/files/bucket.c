@@ -8,6 +8,7 @@
 #include "cli/complain.h"
 #include "cli/output.h"
 #include "cli/plural.h"
+#include "client/pager.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -53,9 +54,7 @@ static void print_moved(const struct moved *moved, const struct arguments *argum
 int bucket_move(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__MoveFilesRequest request = RAFTOGRAM__V1__MOVE_FILES_REQUEST__INIT;
-    char token[FILE_ID_HEX_BYTES + 1] = "";
     request.to = arguments->operands[1];
-    request.page_token = token;
     if (strcmp(request.to, "s3") != 0 && strcmp(request.to, "store") != 0) {
         complain("file move is followed by s3 or store; see raftogramctl file -h");
         return EXIT_USAGE;
@@ -65,21 +64,20 @@ int bucket_move(struct cluster *cluster, const struct arguments *arguments)
     }
     struct moved moved = {0};
     struct progress progress = {0};
-    int code;
+    SCOPED(pager) pager = {.cluster = cluster,
+                           .call = {.kind = CALL_REPEATABLE,
+                                    .method = "MoveFiles",
+                                    .request = &request.base,
+                                    .reports_retries = true,
+                                    .attempt_ms_min = MOVE_TIMEOUT_MS}};
     progress_begin(&progress, "moving", 0);
-    do {
-        SCOPED_PROTO Raftogram__V1__MoveFilesResponse *response = NULL;
-        code = CLUSTER_CALL(cluster, CALL_REPEATABLE, "MoveFiles", &request.base, &response,
-                            .reports_retries = true, .attempt_ms_min = MOVE_TIMEOUT_MS);
-        if (code == 0) {
-            add(&moved, response);
-            (void)snprintf(token, sizeof(token), "%s", response->next_page_token);
-            progress_show(&progress, moved.bytes);
-        }
-    } while (code == 0 && token[0] != '\0');
+    while (pager_next(&pager)) {
+        add(&moved, pager.page);
+        progress_show(&progress, moved.bytes);
+    }
     progress_end(&progress);
-    if (code != 0) {
-        return code;
+    if (pager.code != 0) {
+        return pager.code;
     }
     print_moved(&moved, arguments);
     return moved.damaged_count == 0 ? EXIT_DONE : EXIT_REFUSED;
@@ -118,19 +116,19 @@ static int verify_rest(struct cluster *cluster, const struct arguments *argument
         cluster_set_timeout(cluster, MOVE_TIMEOUT_MS);
     }
     struct progress progress = {0};
-    int code;
+    SCOPED(pager) pager = {.cluster = cluster,
+                           .call = {.kind = CALL_READ,
+                                    .method = "VerifyFiles",
+                                    .request = &request.base,
+                                    .reports_retries = true,
+                                    .attempt_ms_min = MOVE_TIMEOUT_MS}};
     progress_begin(&progress, "verifying", 0);
-    do {
-        SCOPED_PROTO Raftogram__V1__VerifyFilesResponse *page = NULL;
-        code = CLUSTER_CALL(cluster, CALL_READ, "VerifyFiles", &request.base, &page,
-                            .reports_retries = true, .attempt_ms_min = MOVE_TIMEOUT_MS);
-        if (code == 0) {
-            add_page(verified, page);
-            progress_show(&progress, verified->bytes);
-        }
-    } while (code == 0 && verified->token[0] != '\0');
+    while (pager_next(&pager)) {
+        add_page(verified, pager.page);
+        progress_show(&progress, verified->bytes);
+    }
     progress_end(&progress);
-    return code;
+    return pager.code;
 }
 
 static int report_damage(const struct verified *verified)

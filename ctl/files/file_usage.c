@@ -13,7 +13,6 @@
 
 int file_usage_list(struct cluster *cluster, const struct arguments *arguments)
 {
-    static const char *const headers[] = {"USER", "FILES", "SIZE"};
     Raftogram__V1__ListFileUsageRequest request = RAFTOGRAM__V1__LIST_FILE_USAGE_REQUEST__INIT;
     request.limit = arguments->limit;
     SCOPED_PROTO Raftogram__V1__ListFileUsageResponse *response = NULL;
@@ -25,7 +24,7 @@ int file_usage_list(struct cluster *cluster, const struct arguments *arguments)
         output_json(&response->base, NULL);
         return EXIT_DONE;
     }
-    SCOPED(table) table = {.headers = headers, .columns = 3};
+    SCOPED(table) table = TABLE("USER", "FILES", "SIZE");
     for (size_t i = 0; i < response->n_users; i++) {
         const Raftogram__V1__FileUsage *usage = response->users[i];
         char size[PROGRESS_SIZE_BYTES];

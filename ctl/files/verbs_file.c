@@ -134,14 +134,13 @@ static void print_json(const Raftogram__V1__File *file, const char *path)
 
 static void print_table(const Raftogram__V1__File *file, const char *path)
 {
-    static const char *const headers[] = {"FIELD", "VALUE"};
     char size[PROGRESS_SIZE_BYTES];
     progress_size(file->size, size);
     const char *const rows[][2] = {
         {"name", file->name},     {"type", file->content_type}, {"size", size},
         {"sha256", file->sha256}, {"saved as", path},
     };
-    SCOPED(table) table = {.headers = headers, .columns = 2};
+    SCOPED(table) table = TABLE("FIELD", "VALUE");
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]) && rows[i][1] != NULL; i++) {
         table_add_text(&table, rows[i][0]);
         table_add_text(&table, rows[i][1]);

@@ -13,7 +13,6 @@
 #include "import/source.h"
 #include "retention/policy.h"
 
-#define IMPORT_PATH(method) "/raftogram.v1.Import/" method
 #define IMPORT_USER_ID_BYTES_MAX 32
 #define IMPORT_DISPLAY_NAME_BYTES_MAX 128
 /* Fits a key of the source, prefixed with the format's name or followed by the name of a part. */

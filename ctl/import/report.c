@@ -87,8 +87,7 @@ static void print_tallies(const struct tallies *tallies, const char *heading)
     if (tallies->count == 0) {
         return;
     }
-    const char *const headers[] = {heading, "WHAT", "FOR EXAMPLE"};
-    SCOPED(table) table = {.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
+    SCOPED(table) table = TABLE(heading, "WHAT", "FOR EXAMPLE");
     for (size_t i = 0; i < tallies->count; i++) {
         table_add_number(&table, tallies->rows[i].count);
         table_add_text(&table, tallies->rows[i].reason);
