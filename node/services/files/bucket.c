@@ -187,8 +187,7 @@ int bucket_read_chunk(struct bucket_waiter *waiter, struct s3_call *get, uint64_
 bool bucket_propose(struct bucket *bucket, const struct dispatch_call *call,
                     struct file_change change, struct bytes payload, struct dispatch_status *status)
 {
-    SCOPED(buf) value = {};
-    struct buf command = {0};
+    SCOPED(buf) value = {}, command = {};
     change.bucket = bytes_of_text(bucket->name);
     file_change_encode(&change, &value);
     command_encode(&(struct command){.kind = COMMAND_FILE,
@@ -197,7 +196,5 @@ bool bucket_propose(struct bucket *bucket, const struct dispatch_call *call,
                                      .is_of_bucket = true},
                    &command);
     command.failed |= buf_failed(&value);
-    bool is_done = awaited_propose(bucket->dispatch, call, &command, status);
-    buf_finish(&command);
-    return is_done;
+    return awaited_propose(bucket->dispatch, call, &command, status);
 }

@@ -26,11 +26,12 @@ struct bucket {
 
 void bucket_init(struct bucket *bucket, struct dispatch *dispatch);
 /* False: `status` says that this node has no files.s3. */
-bool bucket_is_configured(const struct bucket *bucket, struct dispatch_status *status);
+[[nodiscard]] bool bucket_is_configured(const struct bucket *bucket,
+                                        struct dispatch_status *status);
 /* True if the cluster has objects, and deletes none before OwnFiles. */
 bool bucket_is_unowned(const struct bucket *bucket);
 /* True if the cluster is the owner. Otherwise `status` says why not, and what to do. */
-bool bucket_check_owned(const struct bucket *bucket, struct dispatch_status *status);
+[[nodiscard]] bool bucket_check_owned(const struct bucket *bucket, struct dispatch_status *status);
 /* False if the cluster's files are known to be in another bucket, or under another prefix. */
 bool bucket_is_of_cluster(const struct bucket *bucket);
 
@@ -60,8 +61,8 @@ void bucket_waiter_finish(struct bucket_waiter *waiter);
                                     struct buf *out);
 
 /* As awaited_propose(). Adds the bucket's name to the change. */
-bool bucket_propose(struct bucket *bucket, const struct dispatch_call *call,
-                    struct file_change change, struct bytes payload,
-                    struct dispatch_status *status);
+[[nodiscard]] bool bucket_propose(struct bucket *bucket, const struct dispatch_call *call,
+                                  struct file_change change, struct bytes payload,
+                                  struct dispatch_status *status);
 
 #endif

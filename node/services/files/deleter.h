@@ -32,6 +32,7 @@ struct deleter {
 [[nodiscard]] int deleter_start(struct deleter *deleter, struct bucket *bucket);
 void deleter_stop(struct deleter *deleter);
 /* Deletes them all, for a thread that may wait. False: the call's status says why not. */
-bool deleter_delete_all(struct bucket *bucket, struct dispatch_call *call, uint64_t *deleted_count);
+[[nodiscard]] bool deleter_delete_all(struct bucket *bucket, struct dispatch_call *call,
+                                      uint64_t *deleted_count);
 
 #endif

@@ -34,8 +34,8 @@ void dispatch_download_finish(struct dispatch_download *download);
 
 /* For Compact: deletes the objects of all removed files from S3. On a thread that may wait. False:
  * the call's status says why not. `deleted_count` is set then too. */
-bool files_delete_objects(struct dispatch *dispatch, struct dispatch_call *call,
-                          uint64_t *deleted_count);
+[[nodiscard]] bool files_delete_objects(struct dispatch *dispatch, struct dispatch_call *call,
+                                        uint64_t *deleted_count);
 /* If this node leads, it deletes the objects of erased accounts now. Never waits. */
 void files_hasten_deletions(struct dispatch *dispatch);
 /* True if the cluster has objects in S3, but may not delete any until an admin calls OwnFiles
@@ -92,8 +92,9 @@ struct dispatch_upload_events {
 };
 
 /* Checks the name, type and size of a file as dispatch_upload_open() will. */
-bool dispatch_upload_check(const struct dispatch *dispatch, const struct dispatch_upload_head *head,
-                           struct dispatch_status *status);
+[[nodiscard]] bool dispatch_upload_check(const struct dispatch *dispatch,
+                                         const struct dispatch_upload_head *head,
+                                         struct dispatch_status *status);
 /* Copies `caller` and `head`. `*out` is valid until dispatch_upload_close().
  * Errors: ERR_CLOSED (refused: `status` says why). */
 [[nodiscard]] int dispatch_upload_open(struct dispatch *dispatch,

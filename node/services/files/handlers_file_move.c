@@ -3,12 +3,12 @@
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/random.h"
+#include "base/sha256.h"
 #include "chat/accounts/share_queries.h"
 #include "chat/files/file_queries.h"
 #include "services/files/bucket_call.h"
 #include "services/files/files_state.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define MOVE_NS (2 * NS_PER_S) /* after which a call begins nothing new */
@@ -58,24 +58,24 @@ static bool propose(struct move *move, enum file_operation operation, struct byt
 
 static bool spool_file(struct move *move, struct spool *spool)
 {
-    struct file_hash *hash = file_hash_create();
-    uint8_t sha256[FILE_HASH_BYTES];
-    if (hash == NULL) {
-        return check(move, ERR_NOMEM);
+    if (!spool_append(spool, (struct bytes){0}, &move->status)) {
+        return false;
     }
-    bool is_good = spool_append(spool, (struct bytes){0}, &move->status);
-    for (uint64_t i = 0; is_good && i < file_count_chunks(move->file.size_bytes); i++) {
+    SHA256_CTX hash;
+    sha256_begin(&hash);
+    for (uint64_t i = 0; i < file_count_chunks(move->file.size_bytes); i++) {
         buf_reset(&move->chunk);
-        is_good = check(move, chat_read_file_chunk(chat_of(move), move->id, &move->file, i,
-                                                   &move->chunk)) &&
-                  spool_append(spool, buf_bytes(&move->chunk), &move->status);
-        file_hash_add(hash, buf_bytes(&move->chunk));
+        const int rc = chat_read_file_chunk(chat_of(move), move->id, &move->file, i, &move->chunk);
+        if (!check(move, rc) || !spool_append(spool, buf_bytes(&move->chunk), &move->status)) {
+            return false;
+        }
+        sha256_add(&hash, buf_bytes(&move->chunk));
         file_sums_add(&move->sums, buf_bytes(&move->chunk));
     }
-    file_hash_end(hash, sha256);
-    free(hash);
-    bool is_same = bytes_equal(move->file.sha256, (struct bytes){sha256, sizeof(sha256)});
-    return is_good && check(move, is_same ? 0 : ERR_CORRUPT) &&
+    uint8_t digest[FILE_HASH_BYTES];
+    sha256_end(&hash, digest);
+    const bool is_same = bytes_equal(move->file.sha256, (struct bytes){digest, sizeof(digest)});
+    return check(move, is_same ? 0 : ERR_CORRUPT) &&
            check(move, buf_failed(&move->sums) ? ERR_NOMEM : 0);
 }
 
@@ -213,32 +213,25 @@ static enum file_result move_file(struct move *move)
 
 /* ---- MoveFiles ---- */
 
-struct move_response {
-    Raftogram__V1__MoveFilesResponse message;
-    char *damaged[SHARE_STEP_IDS];
-    char damaged_ids[SHARE_STEP_IDS][FILE_ID_HEX_BYTES + 1];
-    char token[FILE_ID_HEX_BYTES + 1]; /* the id of the last file that needs nothing more */
-};
-
-/* Returns false if the call ends before the page does. */
-static bool move_page(struct move *move, const struct id_page *page, struct move_response *out)
+/* Returns false if the call ends before the page does. The token becomes the id of the last file
+ * that needs nothing more. */
+static bool move_page(struct move *move, const struct id_page *page, struct arena *arena,
+                      Raftogram__V1__MoveFilesResponse *out)
 {
-    Raftogram__V1__MoveFilesResponse *message = &out->message;
     for (size_t i = 0; i < page->count; i++) {
         move->id = page->ids[i];
         enum file_result result = move_file(move);
         if (result == MOVE_STOPPED) {
             return false;
         }
-        hex_write(move->id, FILE_ID_BYTES, out->token);
+        hex_write(move->id, FILE_ID_BYTES, out->next_page_token);
         if (result == MOVE_DONE) {
-            message->file_count++;
-            message->bytes += move->file.size_bytes;
+            out->file_count++;
+            out->bytes += move->file.size_bytes;
         } else if (result == MOVE_DAMAGED) {
-            size_t count = message->n_damaged_file_ids++;
-            out->damaged[count] = memcpy(out->damaged_ids[count], out->token, sizeof(out->token));
+            PROTO_ADD_TEXT(arena, out, damaged_file_ids, bytes_of_text(out->next_page_token));
         }
-        if (is_late(move) || message->n_damaged_file_ids == SHARE_STEP_IDS) {
+        if (is_late(move) || out->n_damaged_file_ids == SHARE_STEP_IDS) {
             return false;
         }
     }
@@ -253,23 +246,23 @@ static void move_files(void *context)
                         .call = work->call,
                         .is_to_bucket = strcmp(request->to, "s3") == 0,
                         .end_ns = clock_monotonic_ns(clock_system()) + MOVE_NS};
-    struct move_response response = {.message = RAFTOGRAM__V1__MOVE_FILES_RESPONSE__INIT};
+    Raftogram__V1__MoveFilesResponse response = RAFTOGRAM__V1__MOVE_FILES_RESPONSE__INIT;
+    char token[FILE_ID_HEX_BYTES + 1];
+    response.next_page_token = token;
     struct id_page page = {0};
     page.count = hex_read(request->page_token, FILE_ID_BYTES, page.ids[0]) ? 1 : 0;
-    hex_write(page.ids[0], FILE_ID_BYTES, response.token);
+    hex_write(page.ids[0], FILE_ID_BYTES, token);
     bucket_waiter_init(&move.waiter, &move.files->bucket);
     while (check(&move, chat_turn_id_page(chat_of(&move), RECORD_PREFIX(file_record), &page)) &&
-           page.count > 0 && move_page(&move, &page, &response)) {
+           page.count > 0 && move_page(&move, &page, &work->arena, &response)) {
     }
     bucket_waiter_finish(&move.waiter);
     buf_finish(&move.record);
     buf_finish(&move.chunk);
     buf_finish(&move.sums);
-    response.token[page.count > 0 ? FILE_ID_HEX_BYTES : 0] = '\0';
-    response.message.damaged_file_ids = response.damaged;
-    response.message.next_page_token = response.token;
+    token[page.count > 0 ? FILE_ID_HEX_BYTES : 0] = '\0';
     work->call->status = move.status;
-    bucket_call_finish(work, &response.message.base);
+    bucket_call_finish(work, &response.base);
 }
 
 static bool move_prepare(struct work *work)

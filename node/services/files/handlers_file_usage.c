@@ -16,14 +16,11 @@
 
 /* ---- ListFileUsage ---- */
 
-struct usage_row {
-    struct share share; /* first: rows are found by it */
-    Raftogram__V1__FileUsage message;
-    char user_id[ACCOUNT_SUBJECT_BYTES_MAX + 1];
-};
-
+/* The response's users, and their holders in the same order, which is ascending. */
 struct usage_rows {
-    struct usage_row *rows; /* ascending by holder */
+    struct arena *arena;
+    const struct held_files *held;
+    Raftogram__V1__FileUsage **users;
     size_t count;
 };
 
@@ -47,17 +44,17 @@ static void try_name(const struct usage_rows *usage, struct bytes subject)
 {
     struct share wanted = {.kind = SHARE_FILES};
     account_subject_key(subject, wanted.holder);
-    struct usage_row *row =
-        bsearch(&wanted, usage->rows, usage->count, sizeof(*row), compare_holders);
-    if (row != NULL && subject.size < sizeof(row->user_id)) {
-        memcpy(row->user_id, subject.data, subject.size);
+    const struct held_files *held =
+        bsearch(&wanted, usage->held, usage->count, sizeof(*held), compare_holders);
+    Raftogram__V1__FileUsage *user = held != NULL ? usage->users[held - usage->held] : NULL;
+    if (user != NULL && user->user_id[0] == '\0') {
+        user->user_id = arena_text(usage->arena, subject);
     }
 }
 
 static int try_accounts(struct chat *chat, const struct usage_rows *usage)
 {
-    SCOPED(buf) after = {};
-    SCOPED(buf) ids = {};
+    SCOPED(buf) after = {}, ids = {};
     int rc;
     do {
         buf_reset(&ids);
@@ -79,17 +76,16 @@ static void try_author(struct chat *chat, const struct usage_rows *usage, const 
     SCOPED(buf) memory = {};
     struct file file;
     struct channel_info channel;
-    if (chat_find_file(chat, file_id, &memory, &file) == 0 && file.state == FILE_ATTACHED &&
-        chat_find_recorded_channel(chat, file.channel_id, &channel) == 0) {
-        const struct channel_key key = channel_kept_key_of(&channel);
-        struct message_page *page = NULL;
-        if (chat_read_page(chat, &key, file.sequence - 1, 1, &page) == 0) {
-            if (page->count == 1) {
-                try_name(usage, message_author_id(page->messages[0]));
-            }
-            page_unref(page);
-        }
+    if (chat_find_file(chat, file_id, &memory, &file) != 0 || file.state != FILE_ATTACHED ||
+        chat_find_recorded_channel(chat, file.channel_id, &channel) != 0) {
+        return;
     }
+    const struct channel_key key = channel_kept_key_of(&channel);
+    struct message_page *page = NULL;
+    if (chat_read_page(chat, &key, file.sequence - 1, 1, &page) == 0 && page->count == 1) {
+        try_name(usage, message_author_id(page->messages[0]));
+    }
+    page_unref(page);
 }
 
 /* A subject without an account is found as the author of one of its files' messages. */
@@ -97,13 +93,14 @@ static int find_names(struct chat *chat, const struct usage_rows *usage)
 {
     int rc = try_accounts(chat, usage);
     for (size_t i = 0; rc == 0 && i < usage->count; i++) {
-        const struct usage_row *row = &usage->rows[i];
+        const struct share *share = &usage->held[i].share;
+        const Raftogram__V1__FileUsage *user = usage->users[i];
         struct id_page page = {0};
-        if (row->user_id[0] == '\0') {
+        if (user->user_id[0] == '\0') {
             rc = chat_turn_id_page(
-                chat, RECORD_PREFIX(held_item_record, row->share.kind, row->share.holder), &page);
+                chat, RECORD_PREFIX(held_item_record, share->kind, share->holder), &page);
         }
-        for (size_t j = 0; rc == 0 && j < page.count && row->user_id[0] == '\0'; j++) {
+        for (size_t j = 0; rc == 0 && j < page.count && user->user_id[0] == '\0'; j++) {
             try_author(chat, usage, page.ids[j]);
         }
     }
@@ -120,23 +117,20 @@ static int compare_messages(const void *a, const void *b)
     return left->bytes > right->bytes ? -1 : 1;
 }
 
-/* `usage` has room for the largest of `held`, which has at least as many. */
-static int fill_rows(struct chat *chat, struct held_files *held, size_t held_count,
-                     const struct usage_rows *usage, Raftogram__V1__FileUsage **list)
+/* Adds the `count` largest of `held`. */
+static int add_users(struct work *work, struct held_files *held, size_t held_count, size_t count,
+                     Raftogram__V1__ListFileUsageResponse *out)
 {
     qsort(held, held_count, sizeof(*held), compare_largest_first);
-    qsort(held, usage->count, sizeof(*held), compare_holders);
-    for (size_t i = 0; i < usage->count; i++) {
-        struct usage_row *row = &usage->rows[i];
-        row->share = held[i].share;
-        raftogram__v1__file_usage__init(&row->message);
-        row->message.user_id = row->user_id;
-        row->message.file_count = held[i].holding.count;
-        row->message.bytes = held[i].holding.bytes;
-        list[i] = &row->message;
+    qsort(held, count, sizeof(*held), compare_holders);
+    for (size_t i = 0; i < count; i++) {
+        Raftogram__V1__FileUsage *user = PROTO_ADD(&work->arena, out, users);
+        user->file_count = held[i].holding.count;
+        user->bytes = held[i].holding.bytes;
     }
-    int rc = find_names(chat, usage);
-    qsort((void *)list, usage->count, sizeof(Raftogram__V1__FileUsage *), compare_messages);
+    const struct usage_rows usage = {&work->arena, held, out->users, out->n_users};
+    const int rc = find_names(work->dispatch->chat, &usage);
+    qsort((void *)out->users, out->n_users, sizeof(Raftogram__V1__FileUsage *), compare_messages);
     return rc;
 }
 
@@ -144,32 +138,15 @@ static void list_usage(struct work *work)
 {
     const Raftogram__V1__ListFileUsageRequest *request = (const void *)work->call->request;
     Raftogram__V1__ListFileUsageResponse response = RAFTOGRAM__V1__LIST_FILE_USAGE_RESPONSE__INIT;
-    Raftogram__V1__FileUsage *list[PAGE_LIMIT_MAX];
-    struct chat *chat = work->dispatch->chat;
-    size_t limit = work_clamp_limit(request->limit);
-    struct usage_rows usage = {.rows = calloc(limit, sizeof(*usage.rows))};
+    const size_t limit = work_clamp_limit(request->limit);
     SCOPED(buf) held = {};
-    int rc = usage.rows != NULL ? chat_list_file_holders(chat, &held) : ERR_NOMEM;
-    size_t held_count = held.size / sizeof(struct held_files);
-    usage.count = held_count < limit ? held_count : limit;
-    if (rc == 0 && usage.count > 0) {
-        rc = fill_rows(chat, (void *)held.data, held_count, &usage, list);
+    int rc = chat_list_file_holders(work->dispatch->chat, &held);
+    const size_t count = held.size / sizeof(struct held_files);
+    response.has_more = count > limit;
+    if (rc == 0 && count > 0) {
+        rc = add_users(work, (void *)held.data, count, count < limit ? count : limit, &response);
     }
-    if (rc == 0) {
-        response.users = list;
-        response.n_users = usage.count;
-        response.has_more = held_count > limit;
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, rc);
-    }
-    free(usage.rows);
-}
-
-static bool usage_prepare(struct work *work)
-{
-    work->request.kind = NODE_REQUEST_READ;
-    return true;
+    work_respond(work, rc, &response.base);
 }
 
 static void usage_read(struct work *work)
@@ -267,8 +244,8 @@ static bool delete_event(const struct command *command, struct admin_event *out)
 }
 
 const struct method_row file_usage_methods[] = {
-    METHOD(LIST_FILE_USAGE, "ListFileUsage", AUTH_USERS, 0, usage_prepare, work_finish_with_outcome,
-           usage_read),
+    METHOD(LIST_FILE_USAGE, "ListFileUsage", AUTH_USERS, 0, work_prepare_read,
+           work_finish_with_outcome, usage_read),
     METHOD(DELETE_USER_FILES, "DeleteUserFiles", AUTH_USERS, METHOD_WRITES | METHOD_NAMES_OTHERS,
            delete_prepare, work_finish_with_outcome, delete_read, .event = delete_event),
     {0},

@@ -9,25 +9,10 @@
 #include "services/files/object_check.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-
-struct damaged_row {
-    Raftogram__V1__DamagedFile message;
-    char id[FILE_ID_HEX_BYTES + 1];
-    char path[FILE_BUCKET_BYTES_MAX + FILE_OBJECT_KEY_BYTES + 1];
-};
-
-struct check_response {
-    Raftogram__V1__VerifyFilesResponse message;
-    Raftogram__V1__DamagedFile *damaged[OBJECT_CHECK_DAMAGED_MAX];
-    struct damaged_row rows[OBJECT_CHECK_DAMAGED_MAX];
-    char token[FILE_ID_HEX_BYTES + 1];
-};
 
 static void log_message_of(struct chat *chat, const uint8_t *id, const char *hex_id)
 {
-    SCOPED(buf) record = {};
-    SCOPED(buf) channel = {};
+    SCOPED(buf) record = {}, channel = {};
     struct file file;
     if (chat_find_file(chat, id, &record, &file) == 0) {
         const struct bytes plain = conversation_plain_id(file.channel_id);
@@ -39,29 +24,26 @@ static void log_message_of(struct chat *chat, const uint8_t *id, const char *hex
     }
 }
 
-static void describe(const struct object_check *check, const struct bucket *bucket,
-                     struct check_response *out)
+static void describe(struct work *work, const struct object_check *check,
+                     Raftogram__V1__VerifyFilesResponse *out)
 {
-    raftogram__v1__verify_files_response__init(&out->message);
+    const struct bucket *bucket = &files_state_of(work->dispatch)->bucket;
+    char id[FILE_ID_HEX_BYTES + 1];
     for (size_t i = 0; i < check->damaged_count; i++) {
-        struct damaged_row *row = &out->rows[i];
+        const struct file_object *object = &check->damaged[i].object;
         char key[FILE_OBJECT_KEY_BYTES + 1];
-        file_object_write_key(&check->damaged[i].object, key);
-        hex_write(check->damaged[i].object.bytes, FILE_ID_BYTES, row->id);
-        (void)snprintf(row->path, sizeof(row->path), "%s%s", bucket->name, key);
-        log_message_of(bucket->dispatch->chat, check->damaged[i].object.bytes, row->id);
-        raftogram__v1__damaged_file__init(&row->message);
-        row->message.file_id = row->id;
-        row->message.path = row->path;
-        row->message.is_missing = check->damaged[i].is_missing;
-        out->damaged[i] = &row->message;
+        file_object_write_key(object, key);
+        hex_write(object->bytes, FILE_ID_BYTES, id);
+        log_message_of(work->dispatch->chat, object->bytes, id);
+        Raftogram__V1__DamagedFile *file = PROTO_ADD(&work->arena, out, damaged_files);
+        file->file_id = arena_text(&work->arena, bytes_of_text(id));
+        file->path = arena_printf(&work->arena, "%s%s", bucket->name, key);
+        file->is_missing = check->damaged[i].is_missing;
     }
-    hex_write(check->last_id, check->has_more ? FILE_ID_BYTES : 0, out->token);
-    out->message.file_count = check->file_count;
-    out->message.bytes = check->bytes;
-    out->message.n_damaged_files = check->damaged_count;
-    out->message.damaged_files = out->damaged;
-    out->message.next_page_token = out->token;
+    hex_write(check->last_id, check->has_more ? FILE_ID_BYTES : 0, id);
+    out->next_page_token = arena_text(&work->arena, bytes_of_text(id));
+    out->file_count = check->file_count;
+    out->bytes = check->bytes;
 }
 
 /* Status and the metric follow the survey, so that runs again if it may be outdated. */
@@ -84,11 +66,11 @@ static void verify_files(void *context)
     const Raftogram__V1__VerifyFilesRequest *request = (const void *)work->call->request;
     struct files_state *files = files_state_of(work->dispatch);
     struct object_check check = {.is_quick = request->is_quick};
-    struct check_response response;
+    Raftogram__V1__VerifyFilesResponse response = RAFTOGRAM__V1__VERIFY_FILES_RESPONSE__INIT;
     check.has_more = hex_read(request->page_token, FILE_ID_BYTES, check.last_id);
     (void)run_check(&check, &files->bucket, &work->call->status);
-    describe(&check, &files->bucket, &response);
-    bucket_call_finish(work, &response.message.base);
+    describe(work, &check, &response);
+    bucket_call_finish(work, &response.base);
 }
 
 static bool verify_prepare(struct work *work)
@@ -128,13 +110,11 @@ static void own_files(void *context)
     struct files_state *files = files_state_of(work->dispatch);
     struct dispatch_status *status = &work->call->status;
     struct object_check check = {.is_quick = true};
-    struct check_response checked;
     Raftogram__V1__OwnFilesResponse response = RAFTOGRAM__V1__OWN_FILES_RESPONSE__INIT;
     if (run_check(&check, &files->bucket, status) && may_take(&check, &files->bucket, status) &&
         marker_take(&files->bucket, work->call, status)) {
-        describe(&check, &files->bucket, &checked);
+        describe(work, &check, PROTO_SET(&work->arena, &response, check));
         response.bucket = files->bucket.name;
-        response.check = &checked.message;
     }
     bucket_call_finish(work, &response.base);
 }

@@ -69,10 +69,8 @@ static bool upload_prepare(struct work *work)
     if (command->attempt != 0 &&
         !upload_may_be_unbound(work->dispatch, work->call->caller.principal)) {
         work->is_denied = true;
-        dispatch_status_set(&work->call->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
-                            "an upload needs the permission `send` on some channel");
-        dispatch_finish_work(work, NULL);
-        return false;
+        return work_fail(work, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+                         "an upload needs the permission `send` on some channel");
     }
     work->start = command->payload.size == 0 && may_grow(command) ? start_beginning : NULL;
     return encode_step(work);
@@ -90,32 +88,29 @@ static bool refuse_for_kept(struct work *work)
     work_name_sender(work, &sender);
     const struct record_key key =
         RECORD_KEY(kept_objects_record, ((struct bytes){sender.guard.subject, ACCOUNT_KEY_BYTES}));
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     struct kept_objects kept;
     bool is_full =
         chat_get_value(work->dispatch->chat, record_key_bytes(&key), &value) == 0 &&
         RECORD_DECODE(kept_objects_record, buf_bytes(&value), &kept) == 0 &&
         kept_objects_are_full(&kept, sender.guard.subject, shares_limit(work, SHARE_FILES),
                               options->file_quota_bytes);
-    buf_finish(&value);
     if (!is_full) {
         return false;
     }
     if (bucket_is_unowned(&files_state_of(work->dispatch)->bucket)) {
-        dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "FILE_QUOTA",
-                            "too many deleted files are still kept, because this cluster "
-                            "does not own its bucket: ask an operator to run raftogramctl file own "
-                            "if no other cluster needs it, and then compact");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_RESOURCE_EXHAUSTED, "FILE_QUOTA",
+                  "too many deleted files are still kept, because this cluster "
+                  "does not own its bucket: ask an operator to run raftogramctl file own "
+                  "if no other cluster needs it, and then compact");
         return true;
     }
     const uint64_t keep_s = options->s3_keep_deleted_ns / NS_PER_S;
     const uint64_t end_s = kept.removed_ms / 1000 + keep_s + keep_s / DELETER_PASSES_PER_KEEP + 1;
-    dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "FILE_QUOTA",
-                        "too many deleted files are still kept (files.s3.keep_deleted): "
-                        "wait until %s at most, or ask an operator to run raftogramctl compact",
-                        utc_format((int64_t)end_s * 1000, UTC_SECONDS).text);
-    dispatch_finish_work(work, NULL);
+    work_fail(work, DISPATCH_RESOURCE_EXHAUSTED, "FILE_QUOTA",
+              "too many deleted files are still kept (files.s3.keep_deleted): "
+              "wait until %s at most, or ask an operator to run raftogramctl compact",
+              utc_format((int64_t)end_s * 1000, UTC_SECONDS).text);
     return true;
 }
 
@@ -166,12 +161,6 @@ static void discard_applied(struct work *work)
 }
 
 /* ---- one piece of a download ---- */
-
-static bool download_prepare(struct work *work)
-{
-    work->request.kind = NODE_REQUEST_READ;
-    return true;
-}
 
 /* Errors: ERR_NOT_FOUND (also: the caller may not know of it), those of the store. */
 static int check_reader(struct work *work, const struct file *file, struct channel_info *channel)
@@ -314,9 +303,8 @@ static void download_read(struct work *work)
     } else if (rc == ERR_NOT_FOUND && !dispatch_may_have_files(work->dispatch)) {
         (void)work_refuse(work, COMMAND_FILES_DISABLED);
     } else if (rc == ERR_NOT_FOUND) {
-        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "FILE_NOT_FOUND",
-                            "no such file, or you may not read it");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_NOT_FOUND, "FILE_NOT_FOUND",
+                  "no such file, or you may not read it");
     } else {
         work_finish_with_error(work, rc);
     }
@@ -332,7 +320,7 @@ const struct method_row file_methods[] = {
     METHOD(DISCARD_UPLOAD, "DiscardUpload", AUTH_SEND, METHOD_WRITES | METHOD_NO_ALLOWANCE,
            discard_prepare, discard_applied, .action = CHANNEL_WRITE),
     METHOD(DOWNLOAD_FILE, "DownloadFile", AUTH_READ, METHOD_STREAMS | METHOD_LISTS,
-           download_prepare, work_finish_with_outcome, download_read,
+           work_prepare_read, work_finish_with_outcome, download_read,
            .http_hint = "only gRPC serves this method: over HTTP, use GET /v1/files/FILE_ID",
            .action = CHANNEL_READ),
     {0},

@@ -51,11 +51,10 @@ static bool is_newer_than_contents(const struct dispatch *dispatch)
     char path[PATH_MAX];
     struct statx lock;
     struct store_meta meta;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct file_bucket record = {0};
     chat_get_meta(dispatch->chat, &meta);
     (void)chat_get_file_bucket(dispatch->chat, &memory, &record);
-    buf_finish(&memory);
     (void)snprintf(path, sizeof(path), "%s/LOCK", dispatch->options.backups->dir->path);
     return record.marked_ms > 0 && memcmp(meta.cluster_id, no_cluster, sizeof(no_cluster)) != 0 &&
            statx(AT_FDCWD, path, 0, STATX_BTIME, &lock) == 0 &&

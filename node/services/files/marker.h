@@ -27,17 +27,17 @@
 uint64_t marker_interval_ms(const struct bucket *bucket);
 /* Checks the markers and replaces the token. If another cluster has written them, this one gives up
  * the bucket. False: `status` says why this node must not delete objects now. */
-bool marker_advance(struct bucket *bucket, const struct dispatch_call *call,
-                    struct dispatch_status *status);
+[[nodiscard]] bool marker_advance(struct bucket *bucket, const struct dispatch_call *call,
+                                  struct dispatch_status *status);
 /* The same check without a new token. Call it right before deleting. */
-bool marker_confirm(struct bucket *bucket, const struct dispatch_call *call,
-                    struct dispatch_status *status);
+[[nodiscard]] bool marker_confirm(struct bucket *bucket, const struct dispatch_call *call,
+                                  struct dispatch_status *status);
 /* A data_dir that has moved may be a copy. If this node's has, makes the cluster give up the
  * bucket, unless OwnFiles has run since. Call it once the node has caught up. False: try again
  * later. */
-bool marker_report_move(struct bucket *bucket);
+[[nodiscard]] bool marker_report_move(struct bucket *bucket);
 /* Makes this cluster the only owner of the node's bucket, whoever has written the markers. */
-bool marker_take(struct bucket *bucket, const struct dispatch_call *call,
-                 struct dispatch_status *status);
+[[nodiscard]] bool marker_take(struct bucket *bucket, const struct dispatch_call *call,
+                               struct dispatch_status *status);
 
 #endif

@@ -3,8 +3,8 @@
 
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/sha256.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -43,21 +43,15 @@ static int put_hex(struct bucket_waiter *waiter, const uint8_t *cluster_id, stru
     const size_t size = 2 * value.size + 1;
     struct s3_call *put = NULL;
     char text[CLUSTER_ID_HEX_BYTES + 1];
-    uint8_t sha256[FILE_HASH_BYTES];
-    struct file_hash *hash = file_hash_create();
-    if (hash == NULL) {
-        return ERR_NOMEM;
-    }
+    uint8_t digest[FILE_HASH_BYTES];
     *hex_write(value.data, value.size, text) = '\n';
-    file_hash_add(hash, (struct bytes){text, size});
-    file_hash_end(hash, sha256);
-    free(hash);
+    sha256((struct bytes){text, size}, digest);
     const int fd = memfd_create("s3-marker", MFD_CLOEXEC);
     if (fd < 0) {
         return ERR_IO;
     }
     int rc = write(fd, text, size) == (ssize_t)size
-                 ? s3_put(waiter->bucket->s3, object.key, fd, size, sha256, &waiter->events, &put)
+                 ? s3_put(waiter->bucket->s3, object.key, fd, size, digest, &waiter->events, &put)
                  : ERR_IO;
     rc = rc == 0 ? bucket_await(waiter, put) : rc;
     s3_close(put);

@@ -29,7 +29,7 @@ struct object_check {
 };
 
 /* False: `status` says why the step has ended early. The next one continues there. */
-bool object_check_step(struct object_check *check, struct bucket *bucket,
-                       struct dispatch_status *status);
+[[nodiscard]] bool object_check_step(struct object_check *check, struct bucket *bucket,
+                                     struct dispatch_status *status);
 
 #endif

@@ -39,10 +39,11 @@ void spools_finish(struct spools *spools);
 /* `caller` is NULL for the node's own work. */
 void spool_init(struct spool *spool, struct spools *spools, const struct dispatch_caller *caller);
 /* Opens the file with the first call, also without data. False: `status` says why not. */
-bool spool_append(struct spool *spool, struct bytes data, struct dispatch_status *status);
+[[nodiscard]] bool spool_append(struct spool *spool, struct bytes data,
+                                struct dispatch_status *status);
 /* False: `status` says why not. */
-bool spool_read(const struct spool *spool, uint64_t offset, void *out, size_t size,
-                struct dispatch_status *status);
+[[nodiscard]] bool spool_read(const struct spool *spool, uint64_t offset, void *out, size_t size,
+                              struct dispatch_status *status);
 /* Gives the file of `from` to a spool that has none. */
 void spool_move(struct spool *to, struct spool *from);
 /* Frees the space, which may take a while. */

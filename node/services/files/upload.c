@@ -61,13 +61,11 @@ bool dispatch_upload_check(const struct dispatch *dispatch, const struct dispatc
 static struct dispatch_upload *create(struct dispatch *dispatch,
                                       const struct dispatch_upload_head *head)
 {
-    struct dispatch_upload *upload = calloc(1, sizeof(*upload));
     struct file_hash *hashing = file_hash_create();
-    if (upload == NULL || hashing == NULL) {
-        free(upload);
-        free(hashing);
+    if (hashing == NULL) {
         return NULL;
     }
+    struct dispatch_upload *upload = NEW(*upload);
     upload->uploads = dispatch_state_of(dispatch, &files_service);
     upload->action = head->action;
     upload->is_import = head->is_import;
@@ -217,12 +215,14 @@ static size_t fill_chunk(struct dispatch_upload *upload, struct bytes data)
     if (upload->filling == NULL) {
         const uint64_t number =
             upload->resumption != 0 ? upload->size_bytes : upload->size_bytes / FILE_CHUNK_BYTES;
-        upload->filling = upload_step_create(upload, FILE_WRITE, number, FILE_CHUNK_BYTES);
+        upload->filling = malloc(sizeof(*upload->filling) + FILE_CHUNK_BYTES);
+        if (upload->filling == NULL) {
+            return 0;
+        }
+        *upload->filling =
+            (struct upload_step){.upload = upload, .operation = FILE_WRITE, .number = number};
     }
     struct upload_step *chunk = upload->filling;
-    if (chunk == NULL) {
-        return 0;
-    }
     size_t size = FILE_CHUNK_BYTES - upload->size_bytes % FILE_CHUNK_BYTES;
     size = data.size < size ? data.size : size;
     memcpy(chunk->data + chunk->size, data.data, size);

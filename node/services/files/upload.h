@@ -171,14 +171,11 @@ struct dispatch_upload {
 void upload_set_key(struct dispatch_upload *upload, struct bytes key);
 /* True if the caller could send to some channel, which an unbound upload needs. */
 bool upload_may_be_unbound(struct dispatch *dispatch, struct principal *caller);
-/* Returns NULL without memory. */
-struct upload_step *upload_step_create(struct dispatch_upload *upload, uint64_t operation,
-                                       uint64_t number, size_t capacity);
 /* Frees an upload that has no steps. */
 void upload_destroy(struct dispatch_upload *upload);
 /* Takes ownership. False: `status` says why not. */
-bool uploads_add(struct uploads *uploads, struct dispatch_upload *upload, bool is_pool_full,
-                 struct dispatch_status *status);
+[[nodiscard]] bool uploads_add(struct uploads *uploads, struct dispatch_upload *upload,
+                               bool is_pool_full, struct dispatch_status *status);
 /* Under the lock. The first failure counts. */
 void upload_fail(struct dispatch_upload *upload, const struct dispatch_status *status);
 /* From here to uploads_end_turn(): under the lock. */
@@ -210,7 +207,7 @@ static inline void upload_give_up_spool(struct dispatch_upload *upload)
 }
 /* Wakes both threads. */
 void uploads_wake(struct uploads *uploads);
-struct upload_step *upload_take_chunk(struct dispatch_upload *upload);
+[[nodiscard]] struct upload_step *upload_take_chunk(struct dispatch_upload *upload);
 /* Owners take turns, however many uploads each has: all of this one's go to the end, itself last.
  */
 void uploads_end_turn(struct uploads *uploads, struct dispatch_upload *served);

@@ -72,13 +72,11 @@ static int restore_hash(struct chat *chat, struct dispatch_upload *upload, const
     SCOPED(buf) chunk = {};
     int rc = chat_get_record(chat, RECORD_KEY(file_chunk_record, upload->id, file->chunk_count - 1),
                              &chunk);
-    if (rc == 0 && chunk.size < end) {
-        rc = ERR_CORRUPT;
+    if (rc != 0 || chunk.size < end) {
+        return rc != 0 ? rc : ERR_CORRUPT;
     }
-    if (rc == 0) {
-        file_hash_add(upload->hashing, (struct bytes){chunk.data + end - rest, rest});
-    }
-    return rc;
+    file_hash_add(upload->hashing, (struct bytes){chunk.data + end - rest, rest});
+    return 0;
 }
 
 static int adopt(struct chat *chat, struct dispatch_upload *upload, const struct file *file)

@@ -16,7 +16,7 @@ void upload_refuse_excess(const struct dispatch_upload *upload, struct dispatch_
 /* True if the caller has uploaded the file, and not an earlier holder of the same id. */
 bool upload_is_of_caller(const struct work *work, const struct file *file);
 /* Does a step's UPLOAD_LOOK_UP after its barrier. False: the call's status says why not. */
-bool upload_look_up(struct work *work);
+[[nodiscard]] bool upload_look_up(struct work *work);
 /* False if the record has gone from this node's store. */
 bool upload_is_in_store(const struct dispatch_upload *upload);
 
@@ -28,8 +28,10 @@ bool upload_has_same_id(const struct dispatch_upload *upload, const struct dispa
 bool upload_awaits_earlier(const struct dispatch_upload *upload, uint64_t now_ns);
 /* Compares the request with what was found, and gives it a resumption if it is to write. Leaves
  * has_looked_up false if it must look again. False: `status` says why not. */
-bool upload_accept_found(struct dispatch_upload *upload, struct dispatch_status *status);
+[[nodiscard]] bool upload_accept_found(struct dispatch_upload *upload,
+                                       struct dispatch_status *status);
 /* False: `status` says why not, or is untouched if it is too early. */
-bool upload_take_spool(struct dispatch_upload *upload, struct dispatch_status *status);
+[[nodiscard]] bool upload_take_spool(struct dispatch_upload *upload,
+                                     struct dispatch_status *status);
 
 #endif

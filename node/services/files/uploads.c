@@ -53,16 +53,6 @@ struct dispatch_upload *upload_evict_for(const struct dispatch_upload *asking,
     return victim;
 }
 
-struct upload_step *upload_step_create(struct dispatch_upload *upload, uint64_t operation,
-                                       uint64_t number, size_t capacity)
-{
-    struct upload_step *step = malloc(sizeof(*step) + capacity);
-    if (step != NULL) {
-        *step = (struct upload_step){.upload = upload, .operation = operation, .number = number};
-    }
-    return step;
-}
-
 void upload_destroy(struct dispatch_upload *upload)
 {
     access_drop_caller(&upload->caller);
@@ -356,15 +346,12 @@ static void make_command(struct upload_step *step)
  */
 static ProtobufCMessage *make_request(const struct dispatch_upload *upload)
 {
-    Raftogram__V1__UploadFileRequest *request = malloc(sizeof(*request));
-    char *channel_id = strdup(upload->is_import ? "" : upload->channel_id);
-    if (request == NULL || channel_id == NULL) {
-        free(request);
-        free(channel_id);
-        return NULL;
-    }
+    Raftogram__V1__UploadFileRequest *request = NEW(*request);
     raftogram__v1__upload_file_request__init(request);
-    request->channel_id = channel_id;
+    request->channel_id = memory_new(sizeof(upload->channel_id));
+    if (!upload->is_import) {
+        memcpy(request->channel_id, upload->channel_id, sizeof(upload->channel_id));
+    }
     return &request->base;
 }
 
@@ -407,15 +394,12 @@ static void sweep_spool(struct upload_step *step)
 
 /* ---- the thread; under the lock ---- */
 
-static struct upload_step *create_or_fail(struct dispatch_upload *upload, uint64_t operation,
-                                          uint64_t number)
+/* Its data has space for the id of an upload that it replaces. */
+static struct upload_step *create_step(struct dispatch_upload *upload, uint64_t operation,
+                                       uint64_t number)
 {
-    struct upload_step *step = upload_step_create(upload, operation, number, 0);
-    if (step == NULL) {
-        struct dispatch_status status;
-        dispatch_status_of_error(ERR_NOMEM, &status);
-        upload_fail(upload, &status);
-    }
+    struct upload_step *step = memory_new(sizeof(*step) + FILE_ID_BYTES);
+    *step = (struct upload_step){.upload = upload, .operation = operation, .number = number};
     return step;
 }
 
@@ -423,7 +407,7 @@ static struct upload_step *create_or_fail(struct dispatch_upload *upload, uint64
 static struct upload_step *report(struct dispatch_upload *upload)
 {
     upload->reported_bytes = upload->kept_bytes;
-    return create_or_fail(upload, FILE_WRITE, upload->kept_bytes);
+    return create_step(upload, FILE_WRITE, upload->kept_bytes);
 }
 
 static struct upload_step *wind_up(struct dispatch_upload *upload, uint64_t now_ns)
@@ -440,13 +424,13 @@ static struct upload_step *wind_up(struct dispatch_upload *upload, uint64_t now_
         return report(upload); /* its request has failed */
     }
     if (upload->keeps_spool && now_ns >= upload->alive_ns + UPLOAD_PATIENCE_NS) {
-        return create_or_fail(upload, UPLOAD_SWEEP_SPOOL, 0);
+        return create_step(upload, UPLOAD_SWEEP_SPOOL, 0);
     }
     if (upload->running > 0 || !upload->may_be_in_log || upload->is_delivered) {
         return NULL;
     }
     upload->may_be_in_log = false;
-    return create_or_fail(upload, FILE_ABORT, 0);
+    return create_step(upload, FILE_ABORT, 0);
 }
 
 static bool has_window(const struct dispatch_upload *upload, uint64_t now_ns)
@@ -505,8 +489,7 @@ static struct upload_step *next_opening_step(struct dispatch_upload *upload)
 {
     struct keyed_upload *keyed = find_keyed(upload);
     if (upload->key != 0 && !upload->has_replaced) {
-        struct upload_step *step =
-            keyed != NULL ? upload_step_create(upload, FILE_ABORT, 0, FILE_ID_BYTES) : NULL;
+        struct upload_step *step = keyed != NULL ? create_step(upload, FILE_ABORT, 0) : NULL;
         keyed = &upload->uploads->keyed[upload->key % UPLOAD_KEYS_MAX];
         keyed->key = upload->key;
         memcpy(keyed->newest_id, upload->id, FILE_ID_BYTES);
@@ -521,18 +504,18 @@ static struct upload_step *next_opening_step(struct dispatch_upload *upload)
         memcpy(keyed->begun_id, upload->id, FILE_ID_BYTES);
     }
     upload->may_be_in_log = true;
-    return create_or_fail(upload, upload->phase == UPLOAD_IN_LOG ? FILE_BEGIN : FILE_BEGIN_OBJECT,
-                          upload->announced_bytes);
+    return create_step(upload, upload->phase == UPLOAD_IN_LOG ? FILE_BEGIN : FILE_BEGIN_OBJECT,
+                       upload->announced_bytes);
 }
 
 /* For a request that names its upload, once that is found. */
 static struct upload_step *next_resuming_step(struct dispatch_upload *upload)
 {
     if (upload->action == DISPATCH_UPLOAD_DELETE) {
-        return create_or_fail(upload, FILE_ABORT, 0);
+        return create_step(upload, FILE_ABORT, 0);
     }
     if (!upload->has_taken_over) {
-        return create_or_fail(upload, FILE_WRITE, upload->start_offset);
+        return create_step(upload, FILE_WRITE, upload->start_offset);
     }
     struct dispatch_status status = {.code = DISPATCH_OK};
     if (!upload->found.is_spooled || upload_take_spool(upload, &status)) {
@@ -559,9 +542,8 @@ static struct upload_step *next_step_of(struct dispatch_upload *upload, uint64_t
     }
     if (upload->state == DISPATCH_UPLOAD_OPENING && upload->running == 0) {
         if (!upload->has_looked_up) {
-            return upload_awaits_earlier(upload, now_ns)
-                       ? NULL
-                       : create_or_fail(upload, UPLOAD_LOOK_UP, 0);
+            return upload_awaits_earlier(upload, now_ns) ? NULL
+                                                         : create_step(upload, UPLOAD_LOOK_UP, 0);
         }
         if (upload->action <= DISPATCH_UPLOAD_CREATE) {
             return next_opening_step(upload);
@@ -583,11 +565,11 @@ static struct upload_step *next_step_of(struct dispatch_upload *upload, uint64_t
     }
     if (upload->phase == UPLOAD_SPOOLED) {
         upload->phase = UPLOAD_NAMING;
-        return create_or_fail(upload, FILE_NAME_OBJECT, upload->size_bytes);
+        return create_step(upload, FILE_NAME_OBJECT, upload->size_bytes);
     }
     const bool has_gap = upload->resumption != 0 && upload->retry_count > 0;
     if (upload->phase == UPLOAD_PUT) {
-        return upload->running == 0 ? create_or_fail(upload, FILE_FINISH_OBJECT, upload->size_bytes)
+        return upload->running == 0 ? create_step(upload, FILE_FINISH_OBJECT, upload->size_bytes)
                                     : NULL;
     }
     if (upload->phase == UPLOAD_IN_LOG && upload->chunk_count > 0 && !has_gap &&
@@ -597,8 +579,7 @@ static struct upload_step *next_step_of(struct dispatch_upload *upload, uint64_t
         return upload_take_chunk(upload);
     }
     if (upload->phase == UPLOAD_IN_LOG && upload->is_ended && upload->chunk_count == 0) {
-        return upload->running == 0 ? create_or_fail(upload, FILE_FINISH, upload->size_bytes)
-                                    : NULL;
+        return upload->running == 0 ? create_step(upload, FILE_FINISH, upload->size_bytes) : NULL;
     }
     return now_ns >= upload->alive_ns + UPLOAD_ALIVE_NS ? report(upload) : NULL;
 }
