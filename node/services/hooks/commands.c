@@ -8,9 +8,8 @@ static int check_deletion(struct dispatch *dispatch, const struct dispatch_calle
 {
     SCOPED(buf) memory = {};
     struct hook hook;
-    int rc = chat_find_hook(dispatch->chat, id, &memory, &hook);
-    rc = rc == 0 ? hook_check_deletion(dispatch, caller, &hook) : rc;
-    return rc;
+    const int rc = chat_find_hook(dispatch->chat, id, &memory, &hook);
+    return rc != 0 ? rc : hook_check_deletion(dispatch, caller, &hook);
 }
 
 /* Apply takes every sender in a public channel for a holder of `manage`, and a follower may lag.

@@ -14,10 +14,9 @@
 
 static void refuse_paused(struct work *work)
 {
-    dispatch_status_set(&work->call->status, DISPATCH_PERMISSION_DENIED, "HOOK_PAUSED",
-                        "the hook is paused: its creator is disabled, or may no longer manage the "
-                        "channel and send to it, or the channel is in the trash");
-    dispatch_finish_work(work, NULL);
+    work_fail(work, DISPATCH_PERMISSION_DENIED, "HOOK_PAUSED",
+              "the hook is paused: its creator is disabled, or may no longer manage the "
+              "channel and send to it, or the channel is in the trash");
 }
 
 /* `is_counted`: the post uses up a part of the rate. */
@@ -90,7 +89,8 @@ static void submit_post(struct work *work, const struct hook_change *change,
     if (buf_failed(&mentions.list)) {
         work_finish_with_error(work, ERR_NOMEM);
     } else {
-        hook_call_submit_post(work, change, channel, text, buf_bytes(&mentions.list));
+        hook_call_submit(work, change, channel,
+                         &(struct command){.payload = text, .mentions = buf_bytes(&mentions.list)});
     }
     buf_finish(&mentions.list);
 }
@@ -129,10 +129,7 @@ static int find_hook(struct dispatch *dispatch, struct bytes secret, uint8_t id[
     if (rc == 0) {
         rc = chat_find_hook(dispatch->chat, id, &memory, &hook);
     }
-    if (rc == 0) {
-        rc = hook_check(dispatch, &hook, channel, creator);
-    }
-    return rc;
+    return rc != 0 ? rc : hook_check(dispatch, &hook, channel, creator);
 }
 
 enum dispatch_hook_state dispatch_check_hook(struct dispatch *dispatch, struct bytes secret,

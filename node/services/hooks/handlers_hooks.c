@@ -83,12 +83,11 @@ static bool prepare_creation(struct work *work, const char *channel_id, const ch
     if (fault != NULL) {
         return work_refuse_field(work, "INVALID_FIELD", fault);
     }
-    struct creation *creation = work->kept;
-    if (creation == NULL) {
-        creation = calloc(1, sizeof(*creation));
-        work_keep(work, creation, free);
+    if (work->kept == NULL) {
+        work_keep(work, NEW(struct creation), free);
     }
-    if (creation == NULL || auth_create_secret("", &creation->secret) != 0) {
+    struct creation *creation = work->kept;
+    if (auth_create_secret("", &creation->secret) != 0) {
         work_finish_with_error(work, ERR_NOMEM);
         return false;
     }
@@ -109,8 +108,7 @@ static void submit_as_creator(struct work *work, struct hook_change change,
 {
     const struct principal *caller = work->call->caller.principal;
     const struct bytes former_creator = hook.creator;
-    SCOPED(buf) roles = {};
-    SCOPED(buf) data = {};
+    SCOPED(buf) roles = {}, data = {};
     if (!may_add(work, channel, hook.kind)) {
         return;
     }
@@ -123,13 +121,11 @@ static void submit_as_creator(struct work *work, struct hook_change change,
         hook.has_account = caller->standing.has_account;
     }
     RECORD_ENCODE(hook_record, &hook, &data);
-    if (buf_failed(&roles) || buf_failed(&data)) {
-        work_finish_with_error(work, ERR_NOMEM);
-    } else {
-        change.data = buf_bytes(&data);
-        hook_call_submit_in_share(work, &change, channel, former_creator,
-                                  shares_limit(work, share_kind_of(&hook)));
-    }
+    work->command.failed |= buf_failed(&roles) || buf_failed(&data);
+    change.data = buf_bytes(&data);
+    hook_call_submit(work, &change, channel,
+                     &(struct command){.payload = former_creator,
+                                       .share = shares_limit(work, share_kind_of(&hook))});
 }
 
 /* The digest is the hash of an incoming hook's secret, and serves an outgoing one as its key. */
@@ -195,23 +191,16 @@ static void incoming_applied(struct work *work)
     }
     const struct creation *creation = work->kept;
     const char *public_url = work->dispatch->options.public_url;
-    bool has_url = public_url != NULL && public_url[0] != '\0';
     char id[FILE_ID_HEX_BYTES + 1];
     hex_write(creation->id, HOOK_ID_BYTES, id);
-    /* The path is the end of the URL, and public_url ends with its slash. */
-    SCOPED(buf) url = {};
-    buf_printf(&url, "%shooks/%s", has_url ? public_url : "/", creation->secret.text);
     Raftogram__V1__CreateIncomingHookResponse response =
         RAFTOGRAM__V1__CREATE_INCOMING_HOOK_RESPONSE__INIT;
-    char *text = unconst(buf_text(&url));
-    if (buf_failed(&url)) {
-        work_finish_with_error(work, ERR_NOMEM);
-    } else {
-        response.hook_id = id;
-        response.path = text + (has_url ? strlen(public_url) - 1 : 0);
-        response.url = has_url ? text : response.url;
-        dispatch_finish_work(work, &response.base);
+    response.hook_id = id;
+    response.path = arena_printf(&work->arena, "/hooks/%s", creation->secret.text);
+    if (public_url != NULL && public_url[0] != '\0') { /* it ends with the path's slash */
+        response.url = arena_printf(&work->arena, "%s%s", public_url, response.path + 1);
     }
+    dispatch_finish_work(work, &response.base);
 }
 
 static void outgoing_submit(struct work *work)
@@ -261,11 +250,8 @@ static void outgoing_applied(struct work *work)
         RAFTOGRAM__V1__CREATE_OUTGOING_HOOK_RESPONSE__INIT;
     response.hook_id = id;
     response.secret = unconst(buf_text(&secret));
-    if (buf_failed(&secret)) {
-        work_finish_with_error(work, ERR_NOMEM);
-    } else {
-        dispatch_finish_work(work, &response.base);
-    }
+    work->arena.has_failed |= buf_failed(&secret);
+    dispatch_finish_work(work, &response.base);
 }
 
 /* ---- DeleteHook ---- */
@@ -302,13 +288,13 @@ static void refuse_named(struct work *work, int error, const char *hook_id)
     }
 }
 
-static void respond_about_named(struct work *work, const ProtobufCMessage *response)
+static void named_applied(struct work *work)
 {
     if (work->request.outcome == NODE_OK &&
         work->request.result.outcome == COMMAND_CHANNEL_NOT_FOUND) {
         (void)work_refuse(work, COMMAND_HOOK_NOT_FOUND);
-    } else if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, response);
+    } else {
+        work_respond_empty(work);
     }
 }
 
@@ -316,7 +302,7 @@ static void delete_start(struct work *work)
 {
     const Raftogram__V1__DeleteHookRequest *request = (const void *)work->call->request;
     uint8_t id[HOOK_ID_BYTES];
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct hook hook;
     struct channel_info channel;
     bool is_of_manager = false;
@@ -332,10 +318,9 @@ static void delete_start(struct work *work)
             rc = chat_find_kept_channel(work->dispatch->chat, hook.channel_id, &channel);
         }
     }
-    buf_finish(&memory);
     if (rc == 0) {
         const struct hook_change change = {.operation = HOOK_DELETE, .id = {id, sizeof(id)}};
-        hook_call_submit(work, &change, &channel, (struct bytes){0});
+        hook_call_submit(work, &change, &channel, &(struct command){});
     } else if (!is_of_manager || rc != ERR_ACCESS) {
         refuse_named(work, rc, request->hook_id);
     } else if (!hook_call_look_again(work, rc)) {
@@ -350,12 +335,6 @@ static bool delete_prepare(struct work *work)
     work->start = delete_start;
     return request->hook_id[0] != '\0' ||
            work_refuse_field(work, "INVALID_FIELD", "hook_id is required");
-}
-
-static void delete_applied(struct work *work)
-{
-    Raftogram__V1__DeleteHookResponse response = RAFTOGRAM__V1__DELETE_HOOK_RESPONSE__INIT;
-    respond_about_named(work, &response.base);
 }
 
 /* ---- AdoptHook ---- */
@@ -419,12 +398,6 @@ static bool adopt_prepare(struct work *work)
            work_refuse_field(work, "INVALID_FIELD", "hook_id is required");
 }
 
-static void adopt_applied(struct work *work)
-{
-    Raftogram__V1__AdoptHookResponse response = RAFTOGRAM__V1__ADOPT_HOOK_RESPONSE__INIT;
-    respond_about_named(work, &response.base);
-}
-
 /* ---- ListHooks ---- */
 
 struct hook_query {
@@ -432,28 +405,7 @@ struct hook_query {
     hooks_respond_fn respond;
 };
 
-struct hook_row {
-    Raftogram__V1__Hook message;
-    char id[FILE_ID_HEX_BYTES + 1];
-    char name[HOOK_NAME_BYTES_MAX + 1];
-    char origin[OUTBOUND_ORIGIN_BYTES_MAX];
-    char error[HOOK_ERROR_BYTES_MAX + 1];
-    char creator[ACCOUNT_SUBJECT_BYTES_MAX + 1];
-    char channel_id[COMMAND_ID_BYTES_MAX + 1];
-};
-
-#define COPY_TEXT(array, bytes) copy_text(array, sizeof(array), bytes)
-static char *copy_text(char *out, size_t size, struct bytes text)
-{
-    size_t length = text.size < size ? text.size : size - 1;
-    if (length > 0) {
-        memcpy(out, text.data, length);
-    }
-    out[length] = '\0';
-    return out;
-}
-
-/* A restore voids a hook by removing its secret or its position. Overwrites `memory`. */
+/* A restore voids a hook by removing its secret or its position. */
 static int find_position(struct chat *chat, const uint8_t *id, const struct hook *hook,
                          struct buf *memory, struct hook_position *out)
 {
@@ -470,19 +422,19 @@ static int find_position(struct chat *chat, const uint8_t *id, const struct hook
     return chat_find_hook(chat, id, memory, &again); /* it may have been deleted meanwhile */
 }
 
-/* The row has its id. Errors: ERR_NOT_FOUND (it has just been deleted, or is another creator's),
- * those of the store. */
-static int fill_row(struct work *work, const Raftogram__V1__ListHooksRequest *request,
-                    const uint8_t *id, struct hook_row *row)
+/* Sets has_more instead if the page is full. Errors: ERR_NOT_FOUND (it is not to be listed, or has
+ * just been deleted), those of the store. */
+static int add_hook(struct work *work, const Raftogram__V1__ListHooksRequest *request,
+                    const uint8_t *id, Raftogram__V1__ListHooksResponse *out)
 {
     struct dispatch *dispatch = work->dispatch;
-    struct buf *memory = &work->command;
-    Raftogram__V1__Hook *message = &row->message;
+    char hook_id[FILE_ID_HEX_BYTES + 1];
+    hex_write(id, HOOK_ID_BYTES, hook_id);
+    if (strcmp(hook_id, request->after_hook_id) <= 0) {
+        return ERR_NOT_FOUND;
+    }
     struct hook hook;
-    struct hook_position position = {0};
-    struct channel_info channel;
-    struct principal *creator = NULL;
-    int rc = chat_find_hook(dispatch->chat, id, memory, &hook);
+    int rc = chat_find_hook(dispatch->chat, id, &work->command, &hook);
     if (rc != 0) {
         return rc;
     }
@@ -490,58 +442,44 @@ static int fill_row(struct work *work, const Raftogram__V1__ListHooksRequest *re
         !bytes_equal(hook.creator, bytes_of_text(request->creator_id))) {
         return ERR_NOT_FOUND;
     }
-    raftogram__v1__hook__init(message);
-    message->hook_id = row->id;
-    message->name = COPY_TEXT(row->name, hook.name);
-    message->url = COPY_TEXT(row->origin, hook.origin);
-    message->creator_id = COPY_TEXT(row->creator, hook.creator);
-    message->is_incoming = hook.kind == HOOK_INCOMING;
-    message->format = hook.kind == HOOK_SLACK ? RAFTOGRAM__V1__HOOK_FORMAT__SLACK
-                                              : RAFTOGRAM__V1__HOOK_FORMAT__JSON;
-    int reach = request->channel_id[0] != '\0'
-                    ? 0
-                    : channel_access_find(dispatch, &work->call->caller, hook.channel_id,
-                                          CHANNEL_MANAGE_HOOKS, &channel);
-    bool is_outsider = reach != 0 && conversation_is_marked(hook.channel_id);
-    if (!is_outsider && reach != ERR_NOT_FOUND) {
-        message->channel_id = COPY_TEXT(row->channel_id, conversation_plain_id(hook.channel_id));
-    }
+    struct channel_info channel;
+    const int reach = request->channel_id[0] != '\0'
+                          ? 0
+                          : channel_access_find(dispatch, &work->call->caller, hook.channel_id,
+                                                CHANNEL_MANAGE_HOOKS, &channel);
+    struct principal *creator = NULL;
     rc = hook_check(dispatch, &hook, &channel, &creator);
     principal_drop(creator);
-    message->is_paused = rc == ERR_ACCESS;
-    rc = message->is_paused ? 0 : rc;
-    if (rc == 0) {
-        rc = find_position(dispatch->chat, id, &hook, memory, &position);
+    const bool is_paused = rc == ERR_ACCESS;
+    SCOPED(buf) memory = {};
+    struct hook_position position = {0};
+    if (rc == 0 || is_paused) {
+        rc = find_position(dispatch->chat, id, &hook, &memory, &position);
+    }
+    out->has_more = rc == 0 && out->n_hooks == work_clamp_limit(request->limit);
+    if (rc != 0 || out->has_more) {
+        return rc;
+    }
+    struct arena *arena = &work->arena;
+    Raftogram__V1__Hook *row = PROTO_ADD(arena, out, hooks);
+    row->hook_id = arena_text(arena, bytes_of_text(hook_id));
+    row->name = arena_text(arena, hook.name);
+    row->url = arena_text(arena, hook.origin);
+    row->creator_id = arena_text(arena, hook.creator);
+    row->is_paused = is_paused;
+    row->is_incoming = hook.kind == HOOK_INCOMING;
+    row->format = hook.kind == HOOK_SLACK ? RAFTOGRAM__V1__HOOK_FORMAT__SLACK
+                                          : RAFTOGRAM__V1__HOOK_FORMAT__JSON;
+    const bool is_outsider = reach != 0 && conversation_is_marked(hook.channel_id);
+    if (!is_outsider && reach != ERR_NOT_FOUND) {
+        row->channel_id = arena_text(arena, conversation_plain_id(hook.channel_id));
     }
     /* Sequences, also in an error, would show an outsider the traffic of a private channel. */
-    if (is_outsider && position.sequence != 0) {
-        position = (struct hook_position){0};
+    if (!is_outsider || position.sequence == 0) {
+        row->delivered_sequence = position.sequence;
+        row->last_error = arena_text(arena, position.error);
     }
-    message->delivered_sequence = position.sequence;
-    message->last_error = COPY_TEXT(row->error, position.error);
-    return rc;
-}
-
-static int list_page(struct work *work, const Raftogram__V1__ListHooksRequest *request,
-                     struct bytes ids, struct hook_row *rows, size_t limit,
-                     Raftogram__V1__ListHooksResponse *response)
-{
-    int rc = 0;
-    for (size_t at = 0; at + HOOK_ID_BYTES <= ids.size && rc == 0 && !response->has_more;
-         at += HOOK_ID_BYTES) {
-        const uint8_t *id = (const uint8_t *)ids.data + at;
-        struct hook_row *row = &rows[response->n_hooks];
-        hex_write(id, HOOK_ID_BYTES, row->id);
-        rc = strcmp(row->id, request->after_hook_id) > 0 ? fill_row(work, request, id, row)
-                                                         : ERR_NOT_FOUND;
-        if (rc == 0 && response->n_hooks == limit) {
-            response->has_more = true;
-        } else if (rc == 0) {
-            response->hooks[response->n_hooks++] = &row->message;
-        }
-        rc = rc == ERR_NOT_FOUND ? 0 : rc;
-    }
-    return rc;
+    return 0;
 }
 
 static void respond_with_page(struct work *work, const struct hook_query *query, int rc,
@@ -549,19 +487,16 @@ static void respond_with_page(struct work *work, const struct hook_query *query,
 {
     const Raftogram__V1__ListHooksRequest *request = &query->request;
     Raftogram__V1__ListHooksResponse response = RAFTOGRAM__V1__LIST_HOOKS_RESPONSE__INIT;
-    Raftogram__V1__Hook *list[PAGE_LIMIT_MAX];
-    size_t limit = work_clamp_limit(request->limit);
-    struct hook_row *rows = malloc((limit + 1) * sizeof(*rows)); /* the last shows has_more */
-    response.hooks = list;
-    if (rc == 0) {
-        rc = rows != NULL ? list_page(work, request, ids, rows, limit, &response) : ERR_NOMEM;
+    for (size_t at = 0; at + HOOK_ID_BYTES <= ids.size && rc == 0 && !response.has_more;
+         at += HOOK_ID_BYTES) {
+        rc = add_hook(work, request, (const uint8_t *)ids.data + at, &response);
+        rc = rc == ERR_NOT_FOUND ? 0 : rc;
     }
     if (rc == 0) {
         query->respond(work, &response);
     } else {
         refuse(work, rc, request->channel_id);
     }
-    free(rows);
 }
 
 static void list_by_channel(struct work *work, const struct hook_query *query)
@@ -622,21 +557,16 @@ static void run_search(struct reader_job *job, struct reader *reader)
         work_post(work, run_search);
         return;
     }
-    if (search->ids.size > 0) {
-        qsort(search->ids.data, search->ids.size / HOOK_ID_BYTES, HOOK_ID_BYTES, compare_ids);
+    SCOPED(buf) ids = search->ids; /* the search ends with the call */
+    if (ids.size > 0) {
+        qsort(ids.data, ids.size / HOOK_ID_BYTES, HOOK_ID_BYTES, compare_ids);
     }
-    respond_with_page(work, &search->query, rc, buf_bytes(&search->ids));
-    buf_finish(&search->ids);
-    free(search);
+    respond_with_page(work, &search->query, rc, buf_bytes(&ids));
 }
 
 static void list_by_creator(struct work *work, const struct hook_query *query)
 {
-    struct hook_search *search = work->progress = calloc(1, sizeof(*search));
-    if (search == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
+    struct hook_search *search = work->progress = ARENA_NEW(&work->arena, *search);
     search->query = *query;
     if (chat_has_holdings(work->dispatch->chat)) {
         struct share share = {.kind = SHARE_INCOMING_HOOKS};
@@ -701,9 +631,9 @@ const struct method_row hook_methods[] = {
            list_prepare, work_finish_with_outcome, list_read, .action = CHANNEL_MANAGE_HOOKS),
     METHOD(DELETE_HOOK, "DeleteHook", AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_LISTS | METHOD_AUDITED | METHOD_NO_ALLOWANCE, delete_prepare,
-           delete_applied, .action = CHANNEL_DELETE_HOOK, .activity = "Changing a webhook"),
+           named_applied, .action = CHANNEL_DELETE_HOOK, .activity = "Changing a webhook"),
     METHOD(ADOPT_HOOK, "AdoptHook", AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_LISTS | METHOD_AUDITED, adopt_prepare, adopt_applied,
+           METHOD_WRITES | METHOD_LISTS | METHOD_AUDITED, adopt_prepare, named_applied,
            .action = CHANNEL_MANAGE_HOOKS, .activity = "Changing a webhook"),
     {0},
 };

@@ -37,11 +37,10 @@ bool hook_call_look_again(struct work *work, int error)
     return true;
 }
 
-/* `command` has the payload, the share and the mentions. */
-static void submit(struct work *work, const struct hook_change *change,
-                   const struct channel_info *channel, struct command *command)
+void hook_call_submit(struct work *work, const struct hook_change *change,
+                      const struct channel_info *channel, struct command *command)
 {
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     hook_change_encode(change, &value);
     command->kind = COMMAND_HOOK;
     command->value = buf_bytes(&value);
@@ -50,28 +49,7 @@ static void submit(struct work *work, const struct hook_change *change,
     sender_claims_write_found(work, channel, command);
     command_encode(command, &work->command);
     work->command.failed |= buf_failed(&value);
-    buf_finish(&value);
     if (work_prepare_encoded(work)) {
         work_submit(work);
     }
-}
-
-void hook_call_submit(struct work *work, const struct hook_change *change,
-                      const struct channel_info *channel, struct bytes payload)
-{
-    submit(work, change, channel, &(struct command){.payload = payload});
-}
-
-void hook_call_submit_in_share(struct work *work, const struct hook_change *change,
-                               const struct channel_info *channel, struct bytes payload,
-                               uint64_t share)
-{
-    submit(work, change, channel, &(struct command){.payload = payload, .share = share});
-}
-
-void hook_call_submit_post(struct work *work, const struct hook_change *change,
-                           const struct channel_info *channel, struct bytes text,
-                           struct bytes mentions)
-{
-    submit(work, change, channel, &(struct command){.payload = text, .mentions = mentions});
 }

@@ -8,18 +8,11 @@
 
 /* For a look-up in work->start that has failed: this node may lag. Runs start() again when it has
  * caught up. False: that was done before, and the result stands. */
-bool hook_call_look_again(struct work *work, int error);
+[[nodiscard]] bool hook_call_look_again(struct work *work, int error);
 /* Submits the change, by the call's principal, for a channel that channel_access_find() has found.
- */
+ * `command` has what the change needs besides: the payload, the result of shares_limit(), or
+ * mentions with one entry (chat/attention/mention_list.h). */
 void hook_call_submit(struct work *work, const struct hook_change *change,
-                      const struct channel_info *channel, struct bytes payload);
-/* The same for a creation, with the result of shares_limit(). */
-void hook_call_submit_in_share(struct work *work, const struct hook_change *change,
-                               const struct channel_info *channel, struct bytes payload,
-                               uint64_t share);
-/* `mentions` is empty, or has one entry (chat/attention/mention_list.h). */
-void hook_call_submit_post(struct work *work, const struct hook_change *change,
-                           const struct channel_info *channel, struct bytes text,
-                           struct bytes mentions);
+                      const struct channel_info *channel, struct command *command);
 
 #endif

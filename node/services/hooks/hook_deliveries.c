@@ -423,15 +423,15 @@ static void free_delivery(struct delivery *delivery)
 static int load_delivery(struct delivery *delivery)
 {
     struct chat *chat = delivery->deliveries->chat;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct hook_position position;
     struct channel_info channel;
     int rc = chat_find_hook_position(chat, delivery->id, &memory, &position);
-    if (rc == 0) {
-        hook_progress_init(&delivery->progress, &position);
-        rc = read_hook(delivery);
+    if (rc != 0) {
+        return rc;
     }
-    buf_finish(&memory);
+    hook_progress_init(&delivery->progress, &position);
+    rc = read_hook(delivery);
     if (rc == 0) {
         rc = chat_find_kept_channel(chat, delivery->hook.channel_id, &channel);
     }
@@ -444,10 +444,7 @@ static int load_delivery(struct delivery *delivery)
 
 static int add_delivery(struct deliveries *deliveries, const uint8_t *id)
 {
-    struct delivery *delivery = calloc(1, sizeof(*delivery));
-    if (delivery == NULL) {
-        return ERR_NOMEM;
-    }
+    struct delivery *delivery = NEW(*delivery);
     delivery->deliveries = deliveries;
     memcpy(delivery->id, id, HOOK_ID_BYTES);
     int rc = load_delivery(delivery);
@@ -485,9 +482,8 @@ static struct ordered_node *remove_deliveries(struct ordered_node *node, const u
 /* Gives each hook a delivery, and removes the others. False: it has to be repeated. */
 static bool reconcile(struct deliveries *deliveries)
 {
-    struct buf ids = {0};
+    SCOPED(buf) ids = {};
     if (chat_list_outgoing_hooks(deliveries->chat, &ids) != 0) {
-        buf_finish(&ids);
         return false;
     }
     bool is_complete = true;
@@ -502,7 +498,6 @@ static bool reconcile(struct deliveries *deliveries)
         }
     }
     (void)remove_deliveries(node, NULL);
-    buf_finish(&ids);
     deliveries->has_news = true;
     return is_complete;
 }

@@ -107,8 +107,7 @@ static int sign(struct bytes key, struct hook_request *request)
     base64_append(&text, (struct bytes){signature, sizeof(signature)}, BASE64_PADDED);
     snprintf(request->signature_header, HOOK_HEADER_BYTES_MAX, "webhook-signature: v1,%s",
              buf_text(&text));
-    rc = buf_failed(&text) ? ERR_NOMEM : 0;
-    return rc;
+    return buf_failed(&text) ? ERR_NOMEM : 0;
 }
 
 int hook_request_make(const struct hook_attempt *attempt, struct hook_request *out)

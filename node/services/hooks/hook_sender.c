@@ -2,7 +2,6 @@
 #include "services/hooks/hook_sender.h"
 
 #include "base/cluster_time.h"
-#include "base/errors.h"
 #include "chat/hooks/hook_queries.h"
 #include "dispatch/handler.h"
 #include "services/hooks/hook_deliveries.h"
@@ -67,8 +66,7 @@ static bool has_news(void *context)
 
 static void report(void *context, struct buf *command)
 {
-    SCOPED(buf) list = {};
-    SCOPED(buf) value = {};
+    SCOPED(buf) list = {}, value = {};
     deliveries_report(((struct hook_sender *)context)->deliveries, &list);
     if (list.size > 0) {
         hook_change_encode(&(struct hook_change){.operation = HOOK_PROGRESS}, &value);
@@ -147,13 +145,10 @@ static void read_metrics(void *context, void *out)
 
 /* ---- life ---- */
 
-int hook_sender_create(struct dispatch *dispatch, struct hook_sender **out)
+struct hook_sender *hook_sender_create(struct dispatch *dispatch)
 {
-    struct hook_sender *sender = calloc(1, sizeof(*sender));
-    if (sender == NULL || outbound_sender_create(dispatch, &ops, sender, &sender->outbound) != 0) {
-        free(sender);
-        return ERR_NOMEM;
-    }
+    struct hook_sender *sender = NEW(*sender);
+    sender->outbound = outbound_sender_create(dispatch, &ops, sender);
     sender->dispatch = dispatch;
     sender->metrics = (struct metric_source){.rows = rows,
                                              .row_count = sizeof(rows) / sizeof(rows[0]),
@@ -161,8 +156,7 @@ int hook_sender_create(struct dispatch *dispatch, struct hook_sender **out)
                                              .read = read_metrics,
                                              .context = sender};
     dispatch_add_metrics(dispatch, &sender->metrics);
-    *out = sender;
-    return 0;
+    return sender;
 }
 
 void dispatch_start_hooks_if_needed(struct dispatch *dispatch)

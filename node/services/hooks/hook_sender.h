@@ -7,11 +7,11 @@
 
 struct hook_sender;
 
-/* Starts no thread yet. Errors: ERR_NOMEM. */
-[[nodiscard]] int hook_sender_create(struct dispatch *dispatch, struct hook_sender **out);
+/* Starts no thread yet. */
+[[nodiscard]] struct hook_sender *hook_sender_create(struct dispatch *dispatch);
 /* The node must have ended all requests. Accepts NULL. */
 void hook_sender_destroy(struct hook_sender *sender);
 /* Returns a reference to the current targets. Any thread. */
-struct outbound_targets *hook_sender_hold_targets(struct hook_sender *sender);
+[[nodiscard]] struct outbound_targets *hook_sender_hold_targets(struct hook_sender *sender);
 
 #endif

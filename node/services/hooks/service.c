@@ -13,13 +13,9 @@ extern const struct method_row hook_methods[];
 static int start(struct dispatch *dispatch, void *state)
 {
     struct hook_state *hooks = state;
-    int rc = clients_create(&dispatch->options.per_hook, &hooks->rates);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = hook_sender_create(dispatch, &hooks->sender);
-    if (rc != 0) {
-        clients_destroy(hooks->rates);
+    const int rc = clients_create(&dispatch->options.per_hook, &hooks->rates);
+    if (rc == 0) {
+        hooks->sender = hook_sender_create(dispatch);
     }
     return rc;
 }

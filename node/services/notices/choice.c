@@ -64,10 +64,12 @@ static int check_reply(const struct notice_reader *person, const struct inbox_po
     if (rc == 0 && recipients.root != 0) {
         rc = chat_find_follower(person->chat, at->life, recipients.root, reader, &follower);
     }
-    const bool is_reply =
-        rc == 0 && ((recipient_causes(&recipients, reader) & RECIPIENT_REPLIED_TO) != 0 ||
-                    (follower.state == FOLLOWER_FOLLOWING && at->sequence > follower.floor));
-    return rc == 0 && !is_reply ? ERR_NOT_FOUND : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    const bool is_reply = (recipient_causes(&recipients, reader) & RECIPIENT_REPLIED_TO) != 0 ||
+                          (follower.state == FOLLOWER_FOLLOWING && at->sequence > follower.floor);
+    return is_reply ? 0 : ERR_NOT_FOUND;
 }
 
 /* The inbox lists "@here" like any mention of everyone, but it notifies only as a reply. */

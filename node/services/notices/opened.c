@@ -38,7 +38,7 @@ static json_t *load_index(const struct notice_reader *reader)
         account_subject_key(bytes_of_text(key), id);
         struct preference preference;
         struct json_error error;
-        json_t *rows = NULL;
+        json_auto_t *rows = NULL;
         if (CHAT_FIND(reader->chat, &memory, &preference, preference_record, owner, id) != 0 ||
             json_parse(preference.value, &rows, &error) != 0) {
             continue;
@@ -46,7 +46,6 @@ static json_t *load_index(const struct notice_reader *reader)
         for (size_t j = 0; j < json_array_size(rows); j++) {
             index_row(index, json_array_get(rows, j));
         }
-        json_decref(rows);
     }
     return index;
 }

@@ -75,16 +75,14 @@ int notice_read_reminded(struct dispatch *dispatch, const struct content *remind
 {
     SCOPED(buf) channel_id = {};
     uint64_t sequence;
-    int rc = ERR_NOT_FOUND;
     char cluster_id[CLUSTER_ID_HEX_BYTES + 1];
     dispatch_get_cluster_id(dispatch, cluster_id);
-    if (message_is_reminder(reminder->original) &&
-        parse_link(content_text(reminder), cluster_id, &channel_id, &sequence)) {
-        const struct bytes author = message_author_id(reminder->original);
-        char user_id[ACCOUNT_ID_BYTES_MAX + 1];
-        (void)snprintf(user_id, sizeof(user_id), "%.*s", (int)author.size,
-                       (const char *)author.data);
-        rc = read_as(dispatch, user_id, buf_bytes(&channel_id), sequence, out);
+    if (!message_is_reminder(reminder->original) ||
+        !parse_link(content_text(reminder), cluster_id, &channel_id, &sequence)) {
+        return ERR_NOT_FOUND;
     }
-    return rc;
+    const struct bytes author = message_author_id(reminder->original);
+    char user_id[ACCOUNT_ID_BYTES_MAX + 1];
+    (void)snprintf(user_id, sizeof(user_id), "%.*s", (int)author.size, (const char *)author.data);
+    return read_as(dispatch, user_id, buf_bytes(&channel_id), sequence, out);
 }

@@ -175,8 +175,7 @@ void notice_append_title(const struct notice_writer *writer, const struct channe
         notice_append_channel(writer, channel, out);
         return;
     }
-    SCOPED(buf) name = {};
-    SCOPED(buf) place = {};
+    SCOPED(buf) name = {}, place = {};
     const char *text;
     append_author(writer, &name, message);
     if (channel->is_direct) {

@@ -236,18 +236,18 @@ static int read_link(struct bytes name, struct buf *out)
     SCOPED(buf) source = {};
     char ending[NOTIFICATIONS_ZONE_BYTES_MAX + 3];
     (void)snprintf(ending, sizeof(ending), " %.*s\n", (int)name.size, (const char *)name.data);
-    int rc = read_file(bytes_of_text("tzdata.zi"), &source);
+    const int rc = read_file(bytes_of_text("tzdata.zi"), &source);
     const char *links = rc == 0 ? strstr(buf_text(&source), "\nL ") : NULL;
     const char *end = links != NULL ? strstr(links, ending) : NULL;
+    if (end == NULL) {
+        return rc != 0 ? rc : ERR_NOT_FOUND;
+    }
     const char *start = end;
-    while (end != NULL && start > links && start[-1] != ' ') {
+    while (start > links && start[-1] != ' ') {
         start--;
     }
-    const struct bytes target = {start, end != NULL ? (size_t)(end - start) : 0};
-    if (rc == 0) {
-        rc = is_name(target) ? read_file(target, out) : ERR_NOT_FOUND;
-    }
-    return rc;
+    const struct bytes target = {start, (size_t)(end - start)};
+    return is_name(target) ? read_file(target, out) : ERR_NOT_FOUND;
 }
 
 /* Offsets change on whole minutes, so a result is reused within its minute. */
@@ -263,12 +263,11 @@ int zone_find_offset(struct bytes name, int64_t unix_s, int32_t *out_s)
     }
     struct slot *slot = &cache[table_hash(name.data, name.size) % CACHE_SLOTS];
     if (slot->minute != unix_s / 60 || !bytes_equal(bytes_of_text(slot->name), name)) {
-        struct buf file = {0};
+        SCOPED(buf) file = {};
         struct slot found = {.minute = unix_s / 60};
         int rc = read_file(name, &file);
         rc = rc == ERR_NOT_FOUND ? read_link(name, &file) : rc;
         rc = rc == 0 ? zone_parse_offset(buf_bytes(&file), unix_s, &found.offset_s) : rc;
-        buf_finish(&file);
         if (rc != 0) {
             return rc;
         }

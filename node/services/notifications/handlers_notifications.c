@@ -70,24 +70,15 @@ static void get_read(struct work *work)
         work_finish_with_error(work, rc);
         return;
     }
-    char zone[NOTIFICATIONS_ZONE_BYTES_MAX + 1] = "";
-    Raftogram__V1__NotificationHours items[NOTIFICATIONS_HOURS_MAX];
-    Raftogram__V1__NotificationHours *list[NOTIFICATIONS_HOURS_MAX];
     Raftogram__V1__NotificationSettings settings = RAFTOGRAM__V1__NOTIFICATION_SETTINGS__INIT;
-    if (stored.time_zone.size > 0) {
-        memcpy(zone, stored.time_zone.data, stored.time_zone.size);
-    }
     settings.is_mail_off = stored.is_mail_off != 0;
-    settings.time_zone = zone;
+    settings.time_zone = arena_text(&work->arena, stored.time_zone);
     settings.language = language;
-    settings.hours = list;
     for (struct notification_hours hours; notification_hours_next(&stored.hours, &hours);) {
-        Raftogram__V1__NotificationHours *item = &items[settings.n_hours];
-        raftogram__v1__notification_hours__init(item);
+        Raftogram__V1__NotificationHours *item = PROTO_ADD(&work->arena, &settings, hours);
         item->weekday = (uint32_t)hours.weekday;
         item->from_minute = (uint32_t)hours.from_minute;
         item->to_minute = (uint32_t)hours.to_minute;
-        list[settings.n_hours++] = item;
     }
     respond(work, &settings);
 }
@@ -160,8 +151,11 @@ static void respond_set(struct catch_up *catch_up, const struct dispatch_status 
 }
 
 /* Only the store knows a language that the request has kept. */
-static void respond_later(struct work *work)
+static void set_applied(struct work *work)
 {
+    if (work_refuse_result(work)) {
+        return;
+    }
     work->catch_up.done = respond_set;
     if (!catch_up_await(work->dispatch, &work->catch_up)) {
         respond_set(&work->catch_up, NULL);
@@ -204,13 +198,6 @@ static bool set_prepare(struct work *work)
     return buf_failed(&list) ? fail(work, ERR_NOMEM) : encode_set(work, &change);
 }
 
-static void set_applied(struct work *work)
-{
-    if (!work_refuse_result(work)) {
-        respond_later(work);
-    }
-}
-
 /* ---- StopMail ---- */
 
 /* Only this node checks the seal, since apply has no keyring. The method has no limit, so `is_done`
@@ -220,8 +207,7 @@ static int check_stop(struct dispatch *dispatch, const struct stop_code *code,
 {
     struct chat *chat = dispatch->chat;
     const struct reader_key reader = reader_key_of(code->user_id);
-    SCOPED(buf) key = {};
-    SCOPED(buf) memory = {};
+    SCOPED(buf) key = {}, memory = {};
     struct account account;
     struct notification_settings settings;
     int rc = chat_get_record(chat, RECORD_KEY(missed_key_record), &key);
@@ -233,12 +219,6 @@ static int check_stop(struct dispatch *dispatch, const struct stop_code *code,
     rc = rc == 0 ? CHAT_READ(chat, &memory, &settings, notification_settings_record, &reader) : rc;
     *is_done = rc == 0 && settings.is_mail_off != 0;
     return rc;
-}
-
-static void respond_stopped(struct work *work)
-{
-    Raftogram__V1__StopMailResponse response = RAFTOGRAM__V1__STOP_MAIL_RESPONSE__INIT;
-    dispatch_finish_work(work, &response.base);
 }
 
 static void stop_caught_up(struct catch_up *catch_up, const struct dispatch_status *status)
@@ -264,7 +244,7 @@ static void stop_caught_up(struct catch_up *catch_up, const struct dispatch_stat
     } else if (rc != 0) {
         work_finish_with_error(work, rc);
     } else if (is_done) {
-        respond_stopped(work);
+        dispatch_finish_work(work, proto_new(&work->arena, work->call->method->output));
     } else if (prepare_change(work, &change)) {
         work_submit(work);
     }
@@ -286,19 +266,12 @@ static bool stop_prepare(struct work *work)
     return accounts_check_enabled(work);
 }
 
-static void stop_applied(struct work *work)
-{
-    if (!work_refuse_result(work)) {
-        respond_stopped(work);
-    }
-}
-
 const struct method_row notifications_methods[] = {
     METHOD(SET_NOTIFICATIONS, "SetNotifications", ANY_CALLER, METHOD_WRITES, set_prepare,
            set_applied),
     METHOD(GET_NOTIFICATIONS, "GetNotifications", ANY_CALLER, 0, get_prepare,
            work_finish_with_outcome, get_read),
     METHOD(STOP_MAIL, "StopMail", ANY_CALLER, METHOD_WRITES | METHOD_OPEN | METHOD_NO_ALLOWANCE,
-           stop_prepare, stop_applied),
+           stop_prepare, work_respond_empty),
     {0},
 };

@@ -47,10 +47,9 @@ static int load(struct missed_accounts *accounts, struct chat *chat)
 static int refresh(struct missed_accounts *accounts, struct chat *chat)
 {
     const uint64_t index = chat_applied(chat);
-    struct buf ids = {0};
+    SCOPED(buf) ids = {};
     const bool is_same = accounts->index != 0 &&
                          chat_list_renamed(chat, accounts->index, &ids) == 0 && ids.size == 0;
-    buf_finish(&ids);
     const int rc = is_same ? 0 : load(accounts, chat);
     accounts->index = rc == 0 ? index : 0;
     accounts->is_current = rc == 0;

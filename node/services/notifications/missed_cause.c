@@ -25,8 +25,7 @@ static void add_author(struct missed_cause *cause, struct bytes id)
 static void add_creator(struct missed_cause *cause, struct chat *chat, uint64_t life,
                         struct bytes name)
 {
-    struct buf ids = {0};
-    SCOPED(buf) memory = {};
+    SCOPED(buf) ids = {}, memory = {};
     int rc = chat_read_record(chat, RECORD_KEY(hook_list_record, life), &ids);
     for (size_t i = 0;
          rc == 0 && i < ids.size / HOOK_ID_BYTES && cause->hooks_read < HOOKS_READ_MAX; i++) {
@@ -39,7 +38,6 @@ static void add_creator(struct missed_cause *cause, struct chat *chat, uint64_t 
             break;
         }
     }
-    buf_finish(&ids);
 }
 
 void missed_cause_add(struct missed_cause *cause, struct chat *chat,

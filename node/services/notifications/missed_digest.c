@@ -197,7 +197,7 @@ static bool proves_reading(struct chat *chat, const struct inbox_item *item, uin
 static int check_unanswered(const struct notice_reader *person, const struct inbox_item *item)
 {
     const struct inbox_position *at = &item->position;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct recipients recipients = {0};
     struct answer_search search = {.user_id = person->reader.id, .after = at->sequence};
     int rc =
@@ -207,7 +207,6 @@ static int check_unanswered(const struct notice_reader *person, const struct inb
                                RECORD_PREFIX(thread_reply_record, at->life, recipients.root),
                                ANSWERS_MAX, seek_answer, &search);
     }
-    buf_finish(&memory);
     if (search.found != 0 && proves_reading(person->chat, item, search.found)) {
         return ERR_NOT_FOUND;
     }

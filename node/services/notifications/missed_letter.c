@@ -41,6 +41,13 @@ struct letter {
     bool has_failed;
 };
 
+static void letter_finish(struct letter *letter)
+{
+    buf_finish(&letter->title);
+    buf_finish(&letter->url);
+    buf_finish(&letter->text);
+}
+
 static void clear(struct letter *letter)
 {
     struct buf *all[] = {&letter->title, &letter->url, &letter->text};
@@ -203,7 +210,7 @@ static void add_message(struct letter *letter, const struct missed_message *mess
         begin_section(letter, message);
     }
     const struct tm local = local_time(letter, message);
-    struct buf when = {0};
+    SCOPED(buf) when = {};
     if (letter->has_several_days) {
         append_date(letter, &local, &when);
         buf_append_text(&when, ", ");
@@ -215,7 +222,6 @@ static void add_message(struct letter *letter, const struct missed_message *mess
     mail_add_quote(letter->mail, buf_bytes(&letter->title), buf_text(&when),
                    buf_bytes(&letter->text));
     letter->has_failed |= buf_failed(&when);
-    buf_finish(&when);
     clear(letter);
 }
 
@@ -285,32 +291,26 @@ static void set_id(struct mail *mail, struct bytes key, struct bytes user_id, ui
 int missed_letter_write(struct dispatch *dispatch, const struct account *account,
                         const struct missed_digest *digest, bool includes_text, struct mail **out)
 {
-    struct letter letter = {.writer = {dispatch, languages_choose(dispatch, account->id)},
-                            .digest = digest,
-                            .is_for_guest = account_is_guest(account)};
-    struct buf key = {0};
+    SCOPED(letter) letter = {.digest = digest, .is_for_guest = account_is_guest(account)};
+    letter.writer = (struct notice_writer){dispatch, languages_choose(dispatch, account->id)};
+    SCOPED(buf) key = {}, settings_memory = {};
     int rc = chat_get_record(dispatch->chat, RECORD_KEY(missed_key_record), &key);
     rc = rc == ERR_NOT_FOUND || (rc == 0 && key.size != NOTIFICATIONS_KEY_BYTES) ? ERR_CORRUPT : rc;
-    struct buf settings_memory = {0};
     if (rc == 0) {
         rc = read_zone(&letter, account, &settings_memory);
     }
-    letter.mail = rc == 0 ? mail_create(MAIL_BULK, "missed", account->email, account->id) : NULL;
-    if (letter.mail != NULL) {
-        set_id(letter.mail, buf_bytes(&key), account->id, digest->until_ms);
-        letter.mail->language = letter.writer.language;
-        missed_subject_append(&letter.writer, digest, includes_text, &letter.mail->subject);
-        add_body(&letter, includes_text);
-        add_unsubscribe(&letter, buf_bytes(&key), account);
+    if (rc != 0) {
+        return rc;
     }
-    buf_finish(&key);
-    buf_finish(&settings_memory);
-    buf_finish(&letter.title);
-    buf_finish(&letter.url);
-    buf_finish(&letter.text);
-    if (letter.mail == NULL || letter.has_failed) {
+    letter.mail = mail_create(MAIL_BULK, "missed", account->email, account->id);
+    set_id(letter.mail, buf_bytes(&key), account->id, digest->until_ms);
+    letter.mail->language = letter.writer.language;
+    missed_subject_append(&letter.writer, digest, includes_text, &letter.mail->subject);
+    add_body(&letter, includes_text);
+    add_unsubscribe(&letter, buf_bytes(&key), account);
+    if (letter.has_failed) {
         mail_destroy(letter.mail);
-        return rc != 0 ? rc : ERR_NOMEM;
+        return ERR_NOMEM;
     }
     *out = letter.mail;
     return 0;

@@ -240,26 +240,36 @@ static int skip_old(struct missed_people *people, struct person *person, uint64_
     return 0;
 }
 
+/* Errors: ERR_NOT_FOUND (the person gets no such mail), those of the store. */
+static int read_recipient(struct missed_people *people, const struct person *person,
+                          struct account *account, struct notification_settings *settings)
+{
+    struct chat *chat = people->term->dispatch->chat;
+    int rc =
+        chat_find_account(chat, bytes_of_text(person->user_id), &people->account_memory, account);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = CHAT_READ(chat, &people->settings_memory, settings, notification_settings_record,
+                   &person->reader);
+    if (rc != 0) {
+        return rc;
+    }
+    return settings->is_mail_off == 0 && account_has_proven_email(account) ? 0 : ERR_NOT_FOUND;
+}
+
 /* Returns true if the person is to be mailed now, and then leaves the digest. Otherwise they have
  * been moved, or freed. `cause` may be NULL. */
 static bool examine(struct missed_people *people, struct person *person, struct missed_cause *cause,
                     struct account *account)
 {
     const struct missed_term *term = people->term;
-    struct chat *chat = term->dispatch->chat;
     struct missed_digest *digest = &people->digest;
-    const struct bytes id = bytes_of_text(person->user_id);
     const uint64_t due_ms = term->now_ms - term->options.delay_ns / NS_PER_MS;
     const uint64_t until_ms =
         person->mail.planned_ms != 0 ? person->mail.planned_ms : MAX(due_ms, person->until_ms);
     struct notification_settings settings;
-    int rc = chat_find_account(chat, id, &people->account_memory, account);
-    rc = rc == 0 ? CHAT_READ(chat, &people->settings_memory, &settings,
-                             notification_settings_record, &person->reader)
-                 : rc;
-    rc = rc == 0 && (settings.is_mail_off != 0 || !account_has_proven_email(account))
-             ? ERR_NOT_FOUND
-             : rc;
+    int rc = read_recipient(people, person, account, &settings);
     const enum hold hold = rc == 0 ? find_hold(term, account) : HOLD_NONE;
     const uint64_t wait_ns = rc == 0 ? find_wait_ns(term, person, &settings, hold) : 0;
     if (wait_ns != 0) {
@@ -525,10 +535,10 @@ static int create_person(struct missed_people *people, const struct reader_key *
 {
     struct missed_mail mail;
     int rc = CHAT_READ(people->term->dispatch->chat, NULL, &mail, missed_mail_record, reader);
-    struct person *person = rc == 0 ? calloc(1, sizeof(*person)) : NULL;
-    if (person == NULL) {
-        return rc != 0 ? rc : ERR_NOMEM;
+    if (rc != 0) {
+        return rc;
     }
+    struct person *person = NEW(*person);
     /* Times in the future are from a clock that was wrong. */
     mail.done_ms = mail.done_ms <= people->term->now_ms ? mail.done_ms : 0;
     mail.planned_ms = mail.planned_ms <= people->term->now_ms ? mail.planned_ms : 0;

@@ -202,7 +202,7 @@ static void report(void *context, struct buf *command)
     struct missed_sender *sender = context;
     struct notifications_change change = {.operation = NOTIFICATIONS_PROGRESS};
     uint8_t key[NOTIFICATIONS_KEY_BYTES];
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     if (sender->people != NULL) {
         missed_people_report(sender->people, &list);
         change.people = buf_bytes(&list);
@@ -220,7 +220,6 @@ static void report(void *context, struct buf *command)
         notifications_encode_command(&change, command);
     }
     command->failed |= buf_failed(&list);
-    buf_finish(&list);
     sender->reported_ms = change.position_ms;
     sender->is_unreported = false;
     sender->is_report_lost = false;
@@ -279,10 +278,7 @@ static void read_metrics(void *context, void *out)
 int missed_sender_start(struct dispatch *dispatch, void *state)
 {
     struct missed_sender *sender = state;
-    const int rc = outbound_sender_create(dispatch, &ops, sender, &sender->outbound);
-    if (rc != 0) {
-        return rc;
-    }
+    sender->outbound = outbound_sender_create(dispatch, &ops, sender);
     sender->term.dispatch = dispatch;
     pthread_mutex_init(&sender->term.bell_lock, NULL);
     for (size_t i = 0; i < MISSED_FLIGHTS_MAX; i++) {

@@ -38,7 +38,7 @@ static void evict(struct missed_shares *shares, uint64_t now_ns)
     }
 }
 
-/* Finds or adds the entry, and keeps it for a day. NULL: out of memory. */
+/* Finds or adds the entry, and keeps it for a day. */
 static struct share_entry *keep(struct missed_shares *shares, struct bytes key, uint64_t now_ns)
 {
     struct ordered_node *node = ordered_find(&shares->by_key, key);
@@ -70,9 +70,6 @@ bool missed_shares_take(struct missed_shares *shares, const struct reader_key *a
         return true;
     }
     struct share_entry *entry = keep(shares, (struct bytes){author, sizeof(*author)}, now_ns);
-    if (entry == NULL) {
-        return true;
-    }
     const uint64_t per_day = total_per_day == 0
                                  ? MISSED_SHARE_PER_DAY
                                  : MIN((total_per_day + 3) / 4, MISSED_SHARE_PER_DAY);

@@ -18,10 +18,10 @@ struct missed_shares {
 
 void missed_shares_init(struct missed_shares *shares);
 void missed_shares_finish(struct missed_shares *shares);
-/* Counts a mail, or returns false if it has to wait. Without memory, it goes uncounted.
+/* Counts a mail, or returns false if it has to wait.
  * `total_per_day` is mail.missed_per_day, of which a budget is at most a quarter. */
-bool missed_shares_take(struct missed_shares *shares, const struct reader_key *author,
-                        const struct reader_key *recipient, uint64_t total_per_day,
-                        uint64_t now_ns);
+[[nodiscard]] bool missed_shares_take(struct missed_shares *shares, const struct reader_key *author,
+                                      const struct reader_key *recipient, uint64_t total_per_day,
+                                      uint64_t now_ns);
 
 #endif

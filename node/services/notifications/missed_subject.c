@@ -80,8 +80,7 @@ static void append_summary(const struct notice_writer *writer, const struct miss
     while (top->rank != top->section.rank) {
         top++;
     }
-    SCOPED(buf) author = {};
-    SCOPED(buf) channel = {};
+    SCOPED(buf) author = {}, channel = {};
     notice_append_marked_author(writer, top->content.original, &author);
     if (top->rank != MISSED_DIRECT) {
         notice_append_channel(writer, &digest->channels[top->channel].info, &channel);

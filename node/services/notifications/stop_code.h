@@ -16,7 +16,7 @@ struct stop_code {
 void stop_code_append(struct dispatch *dispatch, struct bytes key, const struct account *account,
                       struct buf *out);
 /* The user id is a view of `text`. False: it has another form. */
-bool stop_code_parse(const char *text, struct stop_code *out);
+[[nodiscard]] bool stop_code_parse(const char *text, struct stop_code *out);
 /* Gives the proof that apply asks for. Errors: ERR_NOT_FOUND (the code is wrong), ERR_NOMEM. */
 [[nodiscard]] int stop_code_check(struct dispatch *dispatch, struct bytes key,
                                   const struct account *account, const struct stop_code *code,

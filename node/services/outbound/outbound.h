@@ -32,8 +32,9 @@ struct bytes outbound_targets_ca(const struct outbound_targets *targets);
 
 /* Checks a URL against webhooks.allowed_hosts, and writes its origin. `targets` may be NULL. False:
  * `status` is INVALID_FIELD or HOST_NOT_ALLOWED, and names no more of the URL than that. */
-bool outbound_targets_allow(const struct outbound_targets *targets, const char *url,
-                            char origin[OUTBOUND_ORIGIN_BYTES_MAX], struct dispatch_status *status);
+[[nodiscard]] bool outbound_targets_allow(const struct outbound_targets *targets, const char *url,
+                                          char origin[OUTBOUND_ORIGIN_BYTES_MAX],
+                                          struct dispatch_status *status);
 
 /* ---- sender.c: a thread of low priority that follows the node's role, has a service deliver
  * during each of its terms as the leader, and writes the service's progress into the log ---- */
@@ -63,9 +64,9 @@ struct outbound_ops {
 
 struct outbound_sender;
 
-/* Starts no thread yet. Errors: ERR_NOMEM. */
-[[nodiscard]] int outbound_sender_create(struct dispatch *dispatch, const struct outbound_ops *ops,
-                                         void *context, struct outbound_sender **out);
+/* Starts no thread yet. */
+[[nodiscard]] struct outbound_sender *
+outbound_sender_create(struct dispatch *dispatch, const struct outbound_ops *ops, void *context);
 /* The node must have ended all requests. Accepts NULL. */
 void outbound_sender_destroy(struct outbound_sender *sender);
 /* Starts the thread unless it runs. The node must be attached. Any thread, as the next three. */
@@ -75,7 +76,7 @@ void outbound_sender_close(struct outbound_sender *sender);
 /* Takes the reference. With NULL, as at first, nothing is delivered. */
 void outbound_sender_set_targets(struct outbound_sender *sender, struct outbound_targets *targets);
 /* Returns a reference to the current targets, or NULL. */
-struct outbound_targets *outbound_sender_hold_targets(struct outbound_sender *sender);
+[[nodiscard]] struct outbound_targets *outbound_sender_hold_targets(struct outbound_sender *sender);
 
 /* Returns how many connections a service may have: `wanted`, or its share of the descriptors. */
 size_t outbound_connections_max(size_t wanted);

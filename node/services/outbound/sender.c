@@ -244,8 +244,8 @@ static void note_change(struct dispatch_watcher *watcher)
 
 /* ---- life ---- */
 
-int outbound_sender_create(struct dispatch *dispatch, const struct outbound_ops *ops, void *context,
-                           struct outbound_sender **out)
+struct outbound_sender *outbound_sender_create(struct dispatch *dispatch,
+                                               const struct outbound_ops *ops, void *context)
 {
     struct outbound_sender *sender = NEW(struct outbound_sender);
     sender->dispatch = dispatch;
@@ -255,8 +255,7 @@ int outbound_sender_create(struct dispatch *dispatch, const struct outbound_ops 
     sender->health = job_runner_add_health(dispatch->options.jobs, ops->thread_name);
     pthread_mutex_init(&sender->lock, NULL);
     pthread_cond_init(&sender->closed, NULL);
-    *out = sender;
-    return 0;
+    return sender;
 }
 
 void outbound_sender_start(struct outbound_sender *sender)

@@ -10,13 +10,6 @@
 
 #include <string.h>
 
-static bool refuse(struct work *work, int code, const char *reason, const char *text)
-{
-    dispatch_status_set(&work->call->status, code, reason, "%s", text);
-    dispatch_finish_work(work, NULL);
-    return false;
-}
-
 static bool fail(struct work *work, int rc)
 {
     work_finish_with_error(work, rc);
@@ -35,12 +28,12 @@ static bool check_caller(struct work *work)
     const bool is_on = targets != NULL;
     outbound_targets_release(targets);
     if (!is_on) {
-        return refuse(work, DISPATCH_FAILED_PRECONDITION, "PUSH_DISABLED",
-                      "Web Push is off: set push.contact");
+        return work_fail(work, DISPATCH_FAILED_PRECONDITION, "PUSH_DISABLED",
+                         "Web Push is off: set push.contact");
     }
     if (principal == NULL || principal->standing.token_kind != ACCOUNT_SESSION) {
-        return refuse(work, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
-                      "Web Push needs a session of an account: log in");
+        return work_fail(work, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+                         "Web Push needs a session of an account: log in");
     }
     /* It may not have started yet, and a TestPush needs it. */
     dispatch_start_push_if_needed(work->dispatch);
@@ -53,19 +46,9 @@ static bool prepare_change(struct work *work, struct push_change change)
     change.user_id = bytes_of_text(work->call->caller.principal->subject);
     push_change_encode(&change, &value);
     work->request.may_repeat = change.operation != PUSH_TEST;
-    return buf_failed(&value)
-               ? fail(work, ERR_NOMEM)
-               : work_prepare_command(
-                     work, &(struct command){.kind = COMMAND_PUSH, .value = buf_bytes(&value)});
-}
-
-static void respond_empty(struct work *work)
-{
-    ProtobufCMessage response; /* these have no fields */
-    protobuf_c_message_init(work->call->method->output, &response);
-    if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, &response);
-    }
+    work->command.failed |= buf_failed(&value);
+    return work_prepare_command(
+        work, &(struct command){.kind = COMMAND_PUSH, .value = buf_bytes(&value)});
 }
 
 /* Reads the cluster's key, or creates one to offer it. Apply keeps the first that it is offered. */
@@ -110,35 +93,24 @@ static void key_applied(struct work *work)
     SCOPED(buf) text = {};
     base64_append(&text, point, BASE64_URL);
     response.public_key = unconst(buf_text(&text));
-    if (point.size != PUSH_POINT_BYTES || buf_failed(&text)) {
-        work_finish_with_error(work, ERR_NOMEM);
-    } else {
-        dispatch_finish_work(work, &response.base);
-    }
+    const bool is_whole = point.size == PUSH_POINT_BYTES && !buf_failed(&text);
+    work_respond(work, is_whole ? 0 : ERR_NOMEM, &response.base);
 }
 
 /* ---- RegisterPush ---- */
 
 static bool check_endpoint(struct work *work, const char *endpoint)
 {
-    struct dispatch_status *status = &work->call->status;
     struct fetch_origin origin;
     const char *problem = fetch_find_origin(endpoint, &origin);
     struct outbound_targets *targets = hold_targets(work);
     const bool is_allowed = problem == NULL && push_endpoint_is_allowed(targets, endpoint, &origin);
     outbound_targets_release(targets);
-    if (is_allowed) {
-        return true;
-    }
     if (problem != NULL) {
-        dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "endpoint %s",
-                            problem);
-    } else {
-        dispatch_status_set(status, DISPATCH_PERMISSION_DENIED, "HOST_NOT_ALLOWED",
-                            "%s is not HTTPS to a host of push.allowed_hosts", origin.text);
+        return work_fail(work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "endpoint %s", problem);
     }
-    dispatch_finish_work(work, NULL);
-    return false;
+    return is_allowed || work_fail(work, DISPATCH_PERMISSION_DENIED, "HOST_NOT_ALLOWED",
+                                   "%s is not HTTPS to a host of push.allowed_hosts", origin.text);
 }
 
 static bool decode(const char *text, uint8_t *out, size_t size)
@@ -207,7 +179,7 @@ static bool test_prepare(struct work *work)
     struct agreement_gaps off;
     agreement_find_gaps(work->dispatch, "push.contact", &off);
     if (off.has_leader) {
-        return refuse(
+        return work_fail(
             work, DISPATCH_FAILED_PRECONDITION, "PUSH_DISABLED",
             "Web Push is off on the leader, which sends it: set push.contact on every node");
     }
@@ -217,10 +189,10 @@ static bool test_prepare(struct work *work)
 const struct method_row push_methods[] = {
     METHOD(GET_PUSH_KEY, "GetPushKey", ANY_CALLER, METHOD_WRITES, key_prepare, key_applied),
     METHOD(REGISTER_PUSH, "RegisterPush", ANY_CALLER, METHOD_WRITES, register_prepare,
-           respond_empty),
+           work_respond_empty),
     METHOD(UNREGISTER_PUSH, "UnregisterPush", ANY_CALLER, METHOD_WRITES | METHOD_NO_ALLOWANCE,
-           unregister_prepare, respond_empty),
-    METHOD(TEST_PUSH, "TestPush", ANY_CALLER, METHOD_WRITES, test_prepare, respond_empty,
+           unregister_prepare, work_respond_empty),
+    METHOD(TEST_PUSH, "TestPush", ANY_CALLER, METHOD_WRITES, test_prepare, work_respond_empty,
            .activity = "Sending a test"),
     {0},
 };

@@ -81,11 +81,11 @@ static int add_window(struct push_arrivals *arrivals, const struct channel_info 
         return 0;
     }
     int rc = find_times(chat_of(arrivals), channel, after, seen_ms, &first_ms, &last_ms);
-    const size_t id_size = strlen(channel->id) + 1;
-    struct window *window = rc == 0 ? malloc(sizeof(*window) + id_size) : NULL;
-    if (window == NULL) {
-        return rc != 0 ? rc : ERR_NOMEM;
+    if (rc != 0) {
+        return rc;
     }
+    const size_t id_size = strlen(channel->id) + 1;
+    struct window *window = memory_new(sizeof(*window) + id_size);
     window->added_ns = clock_monotonic_ns(clock_system());
     window->wish = (struct push_wish){
         .stored_id = memcpy(window->stored_id, channel->id, id_size),
@@ -193,8 +193,7 @@ static uint64_t release_due(struct push_arrivals *arrivals, uint64_t now_ns)
         if (due_ns > now_ns || i == WINDOWS_AT_ONCE) {
             return due_ns;
         }
-        push_deliveries_note_error(arrivals->deliveries,
-                                   push_releases_add(&arrivals->releases, &window->wish));
+        push_releases_add(&arrivals->releases, &window->wish);
         drop_first_window(arrivals);
     }
     return UINT64_MAX;

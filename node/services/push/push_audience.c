@@ -16,9 +16,7 @@ static uint32_t owner_of_channel(struct chat *chat, const struct channel_info *c
         chat_find_conversation(chat, channel, &value) == 0 &&
         RECORD_DECODE(conversation_record, buf_bytes(&value), &conversation) == 0 &&
         conversation.owner.size > 0;
-    const uint32_t owner =
-        has_owner ? table_hash(conversation.owner.data, conversation.owner.size) : 0;
-    return owner;
+    return has_owner ? table_hash(conversation.owner.data, conversation.owner.size) : 0;
 }
 
 /* A post to a hook can have any author, and does not name the hook's creator. A member creates

@@ -178,9 +178,10 @@ static int check_account(const struct push_term *term, const char *user_id,
                  ? 0
                  : chat_find_token(chat, subscription->session.data, &memory, &session);
     rc = rc == 0 ? chat_find_account(chat, bytes_of_text(user_id), &memory, &account) : rc;
-    rc = rc == 0 && is_restricted(term->dispatch, &account) ? ERR_NOT_FOUND : rc;
-    rc = rc == 0 && !is_test ? check_time(term, &account, is_off_hours) : rc;
-    return rc;
+    if (rc != 0 || is_restricted(term->dispatch, &account)) {
+        return rc != 0 ? rc : ERR_NOT_FOUND;
+    }
+    return is_test ? 0 : check_time(term, &account, is_off_hours);
 }
 
 static int read_message(const struct push_term *term, const struct push_subscription *subscription,

@@ -180,7 +180,6 @@ static size_t initial_requests(const struct push_deliveries *deliveries)
     return least(LANE_REQUESTS_MIN, deliveries->requests_max / 2);
 }
 
-/* Returns NULL if there is no memory. */
 static struct lane *find_lane(struct push_deliveries *deliveries, const struct fetch_origin *origin)
 {
     LIST_FOR_EACH (link, &deliveries->lanes) {
@@ -189,16 +188,14 @@ static struct lane *find_lane(struct push_deliveries *deliveries, const struct f
             return lane;
         }
     }
-    struct lane *lane = calloc(1, sizeof(*lane));
-    if (lane != NULL) {
-        lane->origin = *origin;
-        account_subject_key(bytes_of_text(origin->text), lane->key);
-        lane->requests_max = initial_requests(deliveries);
-        fair_queue_init(&lane->queue);
-        list_init(&lane->in_flight);
-        list_push_back(&deliveries->lanes, &lane->link);
-        deliveries->lane_count++;
-    }
+    struct lane *lane = NEW(*lane);
+    lane->origin = *origin;
+    account_subject_key(bytes_of_text(origin->text), lane->key);
+    lane->requests_max = initial_requests(deliveries);
+    fair_queue_init(&lane->queue);
+    list_init(&lane->in_flight);
+    list_push_back(&deliveries->lanes, &lane->link);
+    deliveries->lane_count++;
     return lane;
 }
 
@@ -478,46 +475,41 @@ static void attempt_or_defer(struct list *link)
 
 /* ---- new wishes ---- */
 
-/* Returns NULL, and notes the loss, if the endpoint has none or there is no memory. */
+/* Returns NULL, and notes the loss, if the endpoint has none. */
 static struct lane *find_lane_of(struct push_deliveries *deliveries, struct bytes endpoint)
 {
     char url[PUSH_ENDPOINT_BYTES_MAX + 1];
     struct fetch_origin origin;
     copy_text(url, sizeof(url), endpoint);
-    const bool is_valid = fetch_find_origin(url, &origin) == NULL;
-    struct lane *lane = is_valid ? find_lane(deliveries, &origin) : NULL;
-    if (lane == NULL) {
-        note_drop(deliveries, "",
-                  is_valid ? error_text(ERR_NOMEM) : "the endpoint is not a valid URL");
+    if (fetch_find_origin(url, &origin) != NULL) {
+        note_drop(deliveries, "", "the endpoint is not a valid URL");
+        return NULL;
     }
-    return lane;
+    return find_lane(deliveries, &origin);
 }
 
-static int add_wish(struct push_deliveries *deliveries, const struct push_id *id, struct lane *lane,
-                    const struct push_wish *wish)
+static void add_wish(struct push_deliveries *deliveries, const struct push_id *id,
+                     struct lane *lane, const struct push_wish *wish)
 {
     struct delivery_key key = {.id = *id};
     store_u64(key.life, wish->life);
     struct ordered_node *node = ordered_find(&deliveries->all, (struct bytes){&key, sizeof(key)});
     if (node != NULL) {
         merge(DELIVERY_OF(node, by_key), wish);
-        return 0;
+        return;
     }
     if ((is_down(lane) || wish->is_overdue) && !can_keep_failed(deliveries, wish->owner)) {
         note_drop(deliveries, lane->origin.text,
                   "the push service is behind, and too many are waiting");
-        return 0;
+        return;
     }
     if (load_of(deliveries, wish->owner) >= PUSH_DELIVERIES_MAX) {
         note_drop(deliveries, lane->origin.text,
                   "too many notifications of the same sender are waiting");
-        return 0;
+        return;
     }
     const size_t id_size = strlen(wish->stored_id) + 1;
-    struct delivery *delivery = calloc(1, sizeof(*delivery) + id_size);
-    if (delivery == NULL) {
-        return ERR_NOMEM;
-    }
+    struct delivery *delivery = memory_new(sizeof(*delivery) + id_size);
     delivery->deliveries = deliveries;
     delivery->lane = lane;
     delivery->key = key;
@@ -531,7 +523,6 @@ static int add_wish(struct push_deliveries *deliveries, const struct push_id *id
     lane->delivery_count++;
     deliveries->owned[wish->owner % OWNER_SLOTS]++;
     enqueue(delivery);
-    return 0;
 }
 
 int push_deliveries_add(struct push_deliveries *deliveries, const struct reader_key *reader,
@@ -554,7 +545,7 @@ int push_deliveries_add(struct push_deliveries *deliveries, const struct reader_
         memcpy(route.service, lane->key, sizeof(route.service));
         rc = find_wish(context, &route, &wish);
         if (rc == 0 && wish.range.after < wish.range.end) {
-            rc = add_wish(deliveries, &id, lane, &wish);
+            add_wish(deliveries, &id, lane, &wish);
         }
     }
     return rc;
@@ -568,7 +559,10 @@ int push_deliveries_add_test(struct push_deliveries *deliveries, const struct pu
     struct subscriber subscriber;
     int rc = find_subscriber(deliveries, id, &subscriber);
     struct lane *lane = rc == 0 ? find_lane_of(deliveries, subscriber.subscription.endpoint) : NULL;
-    return lane != NULL ? add_wish(deliveries, id, lane, &wish) : rc;
+    if (lane != NULL) {
+        add_wish(deliveries, id, lane, &wish);
+    }
+    return rc;
 }
 
 /* ---- all deliveries ---- */

@@ -2,6 +2,7 @@
 #include "services/push/push_releases.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 #include "chat/make_private/move_queries.h"
 #include "chat/messages/history.h"
 #include "chat/messages/records.h"
@@ -80,11 +81,13 @@ static int take_step(struct release *release)
     struct step step = {.release = release};
     int rc = chat_find_recorded_channel(releases->chat, bytes_of_text(release->stored_id),
                                         &step.channel);
-    rc = rc == 0 &&
-                 (step.channel.is_trashed || channel_info_life(&step.channel) != release->wish.life)
-             ? ERR_NOT_FOUND
-             : rc;
-    if (rc == 0 && !audience->walk.is_done) {
+    if (rc != 0) {
+        return rc;
+    }
+    if (step.channel.is_trashed || channel_info_life(&step.channel) != release->wish.life) {
+        return ERR_NOT_FOUND;
+    }
+    if (!audience->walk.is_done) {
         rc = push_audience_collect(audience, releases->chat, &step.channel, &release->wish.range);
     }
     for (size_t i = 0; rc == 0 && audience->walk.is_done && i < STEP_RECIPIENTS &&
@@ -144,7 +147,7 @@ static void run(struct list *link)
     }
 }
 
-int push_releases_add(struct push_releases *releases, const struct push_wish *wish)
+void push_releases_add(struct push_releases *releases, const struct push_wish *wish)
 {
     struct ordered_node *node =
         ordered_find(&releases->by_life, (struct bytes){&wish->life, sizeof(wish->life)});
@@ -152,13 +155,10 @@ int push_releases_add(struct push_releases *releases, const struct push_wish *wi
         struct push_wish *next = &CONTAINER_OF(node, struct release, by_life)->next;
         releases->resumed_count += next->since_ms == 0 && wish->is_resumed;
         push_wish_merge(next, wish);
-        return 0;
+        return;
     }
     const size_t id_size = strlen(wish->stored_id) + 1;
-    struct release *release = calloc(1, sizeof(*release) + id_size);
-    if (release == NULL) {
-        return ERR_NOMEM;
-    }
+    struct release *release = memory_new(sizeof(*release) + id_size);
     release->releases = releases;
     release->wish = *wish;
     release->wish.stored_id = memcpy(release->stored_id, wish->stored_id, id_size);
@@ -167,7 +167,6 @@ int push_releases_add(struct push_releases *releases, const struct push_wish *wi
     ordered_insert(&releases->by_life, &release->by_life);
     releases->resumed_count += wish->is_resumed;
     enqueue(release);
-    return 0;
 }
 
 void push_releases_retry(struct push_releases *releases)

@@ -25,8 +25,8 @@ void push_releases_init(struct push_releases *releases, struct chat *chat,
                         struct push_deliveries *deliveries, uint64_t position_ms,
                         struct buf backlog);
 void push_releases_finish(struct push_releases *releases);
-/* Copies the wish. Errors: ERR_NOMEM. */
-[[nodiscard]] int push_releases_add(struct push_releases *releases, const struct push_wish *wish);
+/* Copies the wish. */
+void push_releases_add(struct push_releases *releases, const struct push_wish *wish);
 /* Lets those that are held try again. */
 void push_releases_retry(struct push_releases *releases);
 /* Works for one slice. Returns true if there is more to do. */

@@ -64,13 +64,12 @@ static int write_topic(const struct push_attempt *attempt, struct push_request *
     uint8_t digest[HMAC_SHA256_BYTES];
     SCOPED(buf) text = {};
     buf_printf(&text, "topic of %s", attempt->choice->channel.id);
-    int rc = hmac_sha256(attempt->subscription->auth, buf_bytes(&text), digest);
-    if (rc == 0 && !buf_failed(&text)) {
-        char topic[2 * TOPIC_BYTES + 1];
-        hex_write(digest, TOPIC_BYTES, topic);
-        snprintf(out->topic, sizeof(out->topic), "Topic: %s", topic);
+    const int rc = buf_failed(&text)
+                       ? ERR_NOMEM
+                       : hmac_sha256(attempt->subscription->auth, buf_bytes(&text), digest);
+    if (rc == 0) {
+        hex_write(digest, TOPIC_BYTES, stpcpy(out->topic, "Topic: "));
     }
-    rc = buf_failed(&text) ? ERR_NOMEM : rc;
     return rc;
 }
 

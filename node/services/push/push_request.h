@@ -7,8 +7,9 @@
 
 /* True for HTTPS to a listed host, and for plain HTTP to a listed one on loopback. `origin` is that
  * of the endpoint. */
-bool push_endpoint_is_allowed(const struct outbound_targets *targets, const char *endpoint,
-                              const struct fetch_origin *origin);
+[[nodiscard]] bool push_endpoint_is_allowed(const struct outbound_targets *targets,
+                                            const char *endpoint,
+                                            const struct fetch_origin *origin);
 
 /* The Authorization header for one push service. Zeroed, or with a `renew_ms` of 0, it is due. */
 struct push_token {

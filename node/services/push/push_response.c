@@ -42,7 +42,7 @@ static void find_stated(const struct fetch_response *response, char out[STATED_B
     char header[4 * STATED_BYTES];
     fetch_copy_header(response, "X-WNS-Error-Description", header, sizeof(header));
     struct bytes text = header[0] != '\0' ? bytes_of_text(header) : response->body;
-    json_t *root = NULL;
+    json_auto_t *root = NULL;
     struct json_error error;
     if (text.size > 0 && json_parse(text, &root, &error) == 0) {
         const json_t *values[] = {json_object_get(json_object_get(root, "error"), "message"),
@@ -53,7 +53,6 @@ static void find_stated(const struct fetch_response *response, char out[STATED_B
         }
     }
     copy_words(text, out);
-    json_decref(root);
 }
 
 /* The words of Apple, Google and Mozilla for a subscription that was made for another key. The

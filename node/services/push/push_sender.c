@@ -94,11 +94,10 @@ static void report(void *context, struct buf *command)
         buf_finish(&backlog);
         return;
     }
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     push_change_encode(&change, &value);
     command_encode(&(struct command){.kind = COMMAND_PUSH, .value = buf_bytes(&value)}, command);
     command->failed |= buf_failed(&value) || buf_failed(&backlog);
-    buf_finish(&value);
     sender->reported_ms = change.position_ms;
     buf_finish(&sender->reported_backlog);
     sender->reported_backlog = backlog;
@@ -163,10 +162,7 @@ static void read_metrics(void *context, void *out)
 int push_sender_start(struct dispatch *dispatch, void *state)
 {
     struct push_sender *sender = state;
-    int rc = outbound_sender_create(dispatch, &ops, sender, &sender->outbound);
-    if (rc != 0) {
-        return rc;
-    }
+    sender->outbound = outbound_sender_create(dispatch, &ops, sender);
     sender->term.dispatch = dispatch;
     sender->metrics = (struct metric_source){.rows = rows,
                                              .row_count = sizeof(rows) / sizeof(rows[0]),
