@@ -129,8 +129,7 @@ static bool channel_prepare(struct work *work)
     }
     const unsigned kind = request->removes_members ? IMPORT_REMOVAL : (unsigned)request->kind;
     uint8_t source[ACCOUNT_HASH_BYTES];
-    SCOPED(buf) members = {};
-    SCOPED(buf) value = {};
+    SCOPED(buf) members = {}, value = {};
     import_hash_source(bytes_of_text(request->source_key), source);
     const size_t count = list_members(request, &members);
     import_channel_encode(&(struct import_channel){.source = {source, sizeof(source)},
@@ -171,18 +170,14 @@ static void respond(struct work *work, const struct import_channel_preview *chan
     response.file_quota_bytes = options->file_quota_bytes;
     response.stored_file_bytes = files->bytes;
     const Request *request = (const void *)work->call->request;
-    struct import_space_report space;
     if (request->dry_run && request->reports_space) {
-        response.space = import_fill_space(work->dispatch, &space);
+        import_fill_space(work, &response);
     }
     SCOPED(buf) url = {};
     accounts_append_web_url(work->dispatch, &url);
     response.web_url = unconst(buf_text(&url));
-    if (buf_failed(&url)) {
-        work_finish_with_error(work, ERR_NOMEM);
-    } else {
-        dispatch_finish_work(work, &response.base);
-    }
+    work->arena.has_failed |= buf_failed(&url);
+    dispatch_finish_work(work, &response.base);
 }
 
 static void run_dry(struct reader_job *job, struct reader *reader)

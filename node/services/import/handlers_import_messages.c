@@ -11,7 +11,6 @@
 #include "raftogram/v1/import.pb-c.h"
 #include "services/accounts/accounts.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* What applying a message or a reaction costs, in small messages; a reply costs it twice. So the
@@ -40,6 +39,14 @@ struct draft {
     struct buf mentions;
     struct buf reactions;
 };
+
+static void draft_finish(struct draft *draft)
+{
+    buf_finish(&draft->batch);
+    buf_finish(&draft->ids);
+    buf_finish(&draft->mentions);
+    buf_finish(&draft->reactions);
+}
 
 static bool take_mentions(struct draft *draft, const Raftogram__V1__Mentioned *given)
 {
@@ -131,9 +138,9 @@ static bool messages_prepare(struct work *work)
         return false;
     }
     const size_t configured = work->dispatch->options.max_payload_bytes;
-    struct draft draft = {.payload_bytes_max = configured < IMPORT_PAYLOAD_BYTES_MAX
-                                                   ? configured
-                                                   : IMPORT_PAYLOAD_BYTES_MAX};
+    SCOPED(draft) draft = {};
+    draft.payload_bytes_max =
+        configured < IMPORT_PAYLOAD_BYTES_MAX ? configured : IMPORT_PAYLOAD_BYTES_MAX;
     for (size_t i = 0; i < request->n_messages; i++) {
         add_message(&draft, request->messages[i]);
     }
@@ -143,20 +150,13 @@ static bool messages_prepare(struct work *work)
     work_name_sender(work, &command);
     work->command.failed = buf_failed(&draft.batch);
     work->request.may_repeat = true;
-    const bool is_prepared = work_prepare_command(work, &command);
-    buf_finish(&draft.batch);
-    buf_finish(&draft.ids);
-    buf_finish(&draft.mentions);
-    buf_finish(&draft.reactions);
-    return is_prepared;
+    return work_prepare_command(work, &command);
 }
 
 static void messages_applied(struct work *work)
 {
     const Raftogram__V1__ImportMessagesRequest *request = (const void *)work->call->request;
     Raftogram__V1__ImportMessagesResponse response = RAFTOGRAM__V1__IMPORT_MESSAGES_RESPONSE__INIT;
-    Raftogram__V1__ImportResult rows[IMPORT_MESSAGES_MAX];
-    Raftogram__V1__ImportResult *list[IMPORT_MESSAGES_MAX];
     if (work_refuse_result(work)) {
         return;
     }
@@ -167,16 +167,13 @@ static void messages_applied(struct work *work)
     }
     for (size_t i = 0; i < request->n_messages; i++) {
         const uint8_t *refused = results[i].refused_reaction_count;
-        list[i] = &rows[i];
-        raftogram__v1__import_result__init(&rows[i]);
-        rows[i].outcome = (Raftogram__V1__ImportResult__Outcome)results[i].outcome;
-        rows[i].is_orphan = results[i].is_orphan;
-        rows[i].is_late = results[i].is_late;
-        rows[i].is_pin_refused = results[i].is_pin_refused;
-        rows[i].refused_reaction_count = refused[0] | (uint32_t)refused[1] << 8;
+        Raftogram__V1__ImportResult *row = PROTO_ADD(&work->arena, &response, results);
+        row->outcome = (Raftogram__V1__ImportResult__Outcome)results[i].outcome;
+        row->is_orphan = results[i].is_orphan;
+        row->is_late = results[i].is_late;
+        row->is_pin_refused = results[i].is_pin_refused;
+        row->refused_reaction_count = refused[0] | (uint32_t)refused[1] << 8;
     }
-    response.n_results = request->n_messages;
-    response.results = list;
     dispatch_finish_work(work, &response.base);
 }
 
@@ -206,15 +203,6 @@ static bool find_prepare(struct work *work)
     return check_channel(work, request->channel_id);
 }
 
-/* The memory of a response. */
-struct findings {
-    protobuf_c_boolean exists[PAGE_LIMIT_MAX];
-    uint64_t sequences[PAGE_LIMIT_MAX];
-    protobuf_c_boolean is_complete[IMPORT_MESSAGES_MAX];
-    protobuf_c_boolean is_file_missing[MESSAGE_FILES_MAX];
-    protobuf_c_boolean is_member_listed[PAGE_LIMIT_MAX];
-};
-
 static int find_complete(struct chat *chat, const struct import_lookup *lookup,
                          const Raftogram__V1__ImportedMessage *message, bool *out)
 {
@@ -236,9 +224,11 @@ static int find_complete(struct chat *chat, const struct import_lookup *lookup,
     return rc;
 }
 
-static int find_messages(struct chat *chat, const Raftogram__V1__FindImportedRequest *request,
-                         Raftogram__V1__FindImportedResponse *response, bool *is_confidential)
+static int find_messages(struct work *work, Raftogram__V1__FindImportedResponse *response,
+                         bool *is_confidential)
 {
+    const Raftogram__V1__FindImportedRequest *request = (const void *)work->call->request;
+    struct chat *chat = work->dispatch->chat;
     const int64_t now_ms = cluster_time_ms();
     struct import_lookup lookup;
     int rc = chat_begin_import_lookup(chat, bytes_of_text(request->channel_id), now_ms, &lookup);
@@ -252,16 +242,16 @@ static int find_messages(struct chat *chat, const Raftogram__V1__FindImportedReq
         const struct import_id id = import_id_of_message(bytes_of_text(request->source_keys[i]));
         uint64_t sequence = 0;
         rc = chat_find_imported(chat, &lookup, &id, &sequence);
-        response->exists[i] = sequence != 0;
-        response->sequences[i] =
-            lookup.is_confidential || sequence < lookup.info.first_sequence ? 0 : sequence;
+        const bool is_hidden = lookup.is_confidential || sequence < lookup.info.first_sequence;
+        PROTO_ADD_VALUE(&work->arena, response, exists, sequence != 0);
+        PROTO_ADD_VALUE(&work->arena, response, sequences, is_hidden ? 0 : sequence);
     }
     /* The time of what was purged may be that of a message from here. */
     lookup.forgotten_until_ms = lookup.is_confidential ? INT64_MIN : lookup.forgotten_until_ms;
     for (size_t i = 0; rc == 0 && i < request->n_messages; i++) {
         bool is_complete = false;
         rc = find_complete(chat, &lookup, request->messages[i], &is_complete);
-        response->is_complete[i] = is_complete;
+        PROTO_ADD_VALUE(&work->arena, response, is_complete, is_complete);
     }
     return rc;
 }
@@ -270,56 +260,40 @@ static void respond_with_members(struct work *work, Raftogram__V1__FindImportedR
 {
     const Raftogram__V1__FindImportedRequest *request = (const void *)work->call->request;
     struct chat *chat = work->dispatch->chat;
-    SCOPED(buf) admin_roles = {};
-    SCOPED(buf) ids = {};
+    SCOPED(buf) admin_roles = {}, ids = {};
     bool has_others = false;
     struct auth_rules *rules = auth_acquire(work->dispatch->options.auth);
     accounts_list_roles(rules, auth_roles_with(rules, AUTH_USERS), &admin_roles);
     auth_release(rules);
-    char **pointers = (char **)calloc(CONVERSATION_MEMBERS_MAX, sizeof(char *));
-    const int rc = pointers == NULL || buf_failed(&admin_roles)
+    const int rc = buf_failed(&admin_roles)
                        ? ERR_NOMEM
                        : chat_list_imported_members(chat, bytes_of_text(request->channel_id),
                                                     buf_bytes(&admin_roles), &ids, &has_others);
-    if (rc == 0) {
-        struct bytes list = buf_bytes(&ids);
-        size_t count = 0;
-        for (struct bytes id; count < CONVERSATION_MEMBERS_MAX && account_list_next(&list, &id);) {
-            pointers[count++] = unconst(id.data);
-        }
-        response->imported_member_ids = pointers;
-        response->n_imported_member_ids = count;
-        response->has_other_members = has_others;
-        response->can_remove_members = true;
-        dispatch_finish_work(work, &response->base);
-    } else {
-        work_finish_with_error(work, rc);
+    struct bytes list = buf_bytes(&ids);
+    for (struct bytes id; rc == 0 && response->n_imported_member_ids < CONVERSATION_MEMBERS_MAX &&
+                          account_list_next(&list, &id);) {
+        PROTO_ADD_VALUE(&work->arena, response, imported_member_ids, unconst(id.data));
     }
-    free((void *)pointers);
+    response->has_other_members = has_others;
+    response->can_remove_members = true;
+    work_respond(work, rc, &response->base);
 }
 
 static void find_read(struct work *work)
 {
     const Raftogram__V1__FindImportedRequest *request = (const void *)work->call->request;
     struct chat *chat = work->dispatch->chat;
-    struct findings findings = {0};
     Raftogram__V1__FindImportedResponse response = RAFTOGRAM__V1__FIND_IMPORTED_RESPONSE__INIT;
-    response.n_exists = response.n_sequences = request->n_source_keys;
-    response.exists = findings.exists;
-    response.sequences = findings.sequences;
-    response.n_is_complete = request->n_messages;
-    response.is_complete = findings.is_complete;
     bool is_confidential = false;
-    int rc = find_messages(chat, request, &response, &is_confidential);
+    int rc = find_messages(work, &response, &is_confidential);
     if (request->lists_members && is_confidential && !channel_access_manages_private(work)) {
-        dispatch_status_set(&work->call->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
-                            "listing the members of a private channel that people have "
-                            "used needs the permission conversations: [manage]");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+                  "listing the members of a private channel that people have "
+                  "used needs the permission conversations: [manage]");
         return;
     }
     bool missing[MESSAGE_FILES_MAX] = {false};
-    if (rc == 0 && request->n_file_names > 0 && findings.exists[0]) {
+    if (rc == 0 && request->n_file_names > 0 && response.exists[0]) {
         const struct import_id id = import_id_of_message(bytes_of_text(request->source_keys[0]));
         rc = chat_find_missing_files(chat, bytes_of_text(request->channel_id), &id,
                                      request->file_names, request->n_file_names, missing);
@@ -335,15 +309,11 @@ static void find_read(struct work *work)
         return;
     }
     for (size_t i = 0; i < request->n_file_names; i++) {
-        findings.is_file_missing[i] = missing[i];
+        PROTO_ADD_VALUE(&work->arena, &response, is_file_missing, missing[i]);
     }
-    response.n_is_file_missing = request->n_file_names;
-    response.is_file_missing = findings.is_file_missing;
     for (size_t i = 0; i < request->n_member_ids; i++) {
-        findings.is_member_listed[i] = listed[i];
+        PROTO_ADD_VALUE(&work->arena, &response, is_member_listed, listed[i]);
     }
-    response.n_is_member_listed = request->n_member_ids;
-    response.is_member_listed = findings.is_member_listed;
     response.listed_member_count = summary.member_count;
     response.has_imported_messages = summary.has_messages;
     if (request->lists_members) {
