@@ -194,14 +194,12 @@ static void start(struct work *work, struct mail *mail, enum link_kind kind, con
     if (hash != NULL) {
         memcpy(awaited->hash, hash, sizeof(awaited->hash));
     }
-    if (mail != NULL) {
-        mail->owner = awaited->owner;
-        mail->deadline_ns = clock_monotonic_ns(clock_system()) + MAIL_AWAITED_MAX_MS * NS_PER_MS;
-        mail->done = on_done;
-        mail->context = awaited;
-        if (kind == LINK_CONFIRMATION) {
-            memcpy(awaited->user_id, mail->user_id, sizeof(awaited->user_id));
-        }
+    mail->owner = awaited->owner;
+    mail->deadline_ns = clock_monotonic_ns(clock_system()) + MAIL_AWAITED_MAX_MS * NS_PER_MS;
+    mail->done = on_done;
+    mail->context = awaited;
+    if (kind == LINK_CONFIRMATION) {
+        memcpy(awaited->user_id, mail->user_id, sizeof(awaited->user_id));
     }
     int rc = watch(awaited); /* the call may end at any time from here on */
     if (rc == 0) {

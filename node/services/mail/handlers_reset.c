@@ -125,15 +125,12 @@ static void grant(struct mail_state *state, const struct account *account,
 {
     const uint32_t owner = call->hold.owner;
     struct auth_secret code;
-    struct reset *reset = calloc(1, sizeof(*reset));
-    if (reset != NULL && auth_create_secret(AUTH_INVITE_PREFIX, &code) == 0) {
-        reset->mail = letter_reset(state->dispatch, account, code.text);
-    }
-    if (reset == NULL || reset->mail == NULL) {
+    if (auth_create_secret(AUTH_INVITE_PREFIX, &code) != 0) {
         mail_report_drop(state, "reset", "", "out of memory");
-        free(reset);
         return;
     }
+    struct reset *reset = NEW(*reset);
+    reset->mail = letter_reset(state->dispatch, account, code.text);
     reset->mail->deadline_ns =
         clock_monotonic_ns(clock_system()) + MAIL_RESET_SENDING_MS * NS_PER_MS;
     memcpy(reset->hash, code.digest, sizeof(reset->hash));
@@ -162,14 +159,13 @@ static void grant(struct mail_state *state, const struct account *account,
 /* Apply would refuse each link and count none, so requests could fill the log. */
 static bool check_invites(struct mail_state *state, struct bytes user_id, uint64_t now_ms)
 {
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     size_t count = 0;
     (void)chat_list_tokens(state->dispatch->chat, user_id, &list);
     const struct account_owned *items = (const void *)list.data;
     for (size_t i = 0; i < list.size / sizeof(*items); i++) {
         count += items[i].kind == ACCOUNT_INVITE && load_u64(items[i].expires_ms) > now_ms;
     }
-    buf_finish(&list);
     if (count >= ACCOUNT_INVITES_MAX) {
         char id[ACCOUNT_ID_BYTES_MAX + 1] = "";
         memcpy(id, user_id.data, user_id.size);
@@ -181,8 +177,7 @@ static bool check_invites(struct mail_state *state, struct bytes user_id, uint64
 static void consider(struct mail_state *state, struct bytes login, struct pending_call *call)
 {
     struct chat *chat = state->dispatch->chat;
-    SCOPED(buf) account_memory = {};
-    SCOPED(buf) times_memory = {};
+    SCOPED(buf) account_memory = {}, times_memory = {};
     struct account account;
     struct mail_times times;
     if (chat_find_login(chat, login, &account_memory, &account) == 0 && mail_may_reset(&account) &&

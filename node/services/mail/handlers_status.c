@@ -46,37 +46,22 @@ static bool test_prepare(struct work *work)
 
 /* ---- GetMailStatus ---- */
 
-struct failure_rows {
-    size_t count;
-    Raftogram__V1__MailFailure *list[MAIL_FAILURES_MAX];
-    struct failure_row {
-        Raftogram__V1__MailFailure message;
-        char purpose[MAIL_PURPOSE_BYTES_MAX + 1];
-        char user_id[ACCOUNT_ID_BYTES_MAX + 1];
-        char error[MAIL_FAILURE_BYTES_MAX + 1];
-    } rows[MAIL_FAILURES_MAX];
+struct failure_list {
+    struct arena *arena;
+    Raftogram__V1__GetMailStatusResponse *response;
 };
-
-/* `to` is zeroed, and larger than the text. */
-static char *copy_text(char *to, struct bytes text)
-{
-    return text.size > 0 ? memcpy(to, text.data, text.size) : to;
-}
 
 static int add_failure(void *context, struct bytes key, struct bytes value)
 {
-    struct failure_rows *rows = context;
+    const struct failure_list *list = context;
     struct mail_failure failure;
     const int rc = RECORD_DECODE(mail_failure_record, value, &failure);
-    (void)key;
     if (rc == 0) {
-        struct failure_row *row = &rows->rows[rows->count];
-        raftogram__v1__mail_failure__init(&row->message);
-        row->message.unix_ms = (int64_t)failure.time_ms;
-        row->message.purpose = copy_text(row->purpose, failure.purpose);
-        row->message.user_id = copy_text(row->user_id, failure.user_id);
-        row->message.error = copy_text(row->error, failure.error);
-        rows->list[rows->count++] = &row->message;
+        Raftogram__V1__MailFailure *row = PROTO_ADD(list->arena, list->response, failures);
+        row->unix_ms = (int64_t)failure.time_ms;
+        row->purpose = arena_text(list->arena, failure.purpose);
+        row->user_id = arena_text(list->arena, failure.user_id);
+        row->error = arena_text(list->arena, failure.error);
     }
     return rc;
 }
@@ -90,24 +75,22 @@ static bool status_prepare(struct work *work)
 static void status_read(struct work *work)
 {
     struct mail_state *state = mail_state_of(work->dispatch);
-    struct failure_rows rows = {0};
+    Raftogram__V1__GetMailStatusResponse response = RAFTOGRAM__V1__GET_MAIL_STATUS_RESPONSE__INIT;
     struct mail_success success;
     int rc = CHAT_READ(work->dispatch->chat, NULL, &success, mail_success_record);
     if (rc == 0) {
         rc = chat_walk_records(work->dispatch->chat, NULL, RECORD_PREFIX(mail_failure_record),
-                               MAIL_FAILURES_MAX, add_failure, &rows);
+                               MAIL_FAILURES_MAX, add_failure,
+                               &(struct failure_list){&work->arena, &response});
     }
     if (rc != 0) {
         work_finish_with_error(work, rc);
         return;
     }
-    Raftogram__V1__GetMailStatusResponse response = RAFTOGRAM__V1__GET_MAIL_STATUS_RESPONSE__INIT;
     const Raftogram__V1__GetMailStatusRequest *request = (const void *)work->call->request;
     if (request->with_invites && !mail_list_invites(work, request->page_token, &response)) {
         return;
     }
-    response.n_failures = rows.count;
-    response.failures = rows.list;
     struct agreement_gaps off;
     agreement_find_gaps(work->dispatch, "mail.url", &off);
     response.n_disabled_node_ids = off.count;

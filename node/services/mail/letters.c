@@ -18,16 +18,14 @@ struct letter {
     struct buf url;
 };
 
-static bool begin(struct letter *letter, struct dispatch *dispatch, struct mail *mail)
+static struct letter begin(struct dispatch *dispatch, struct mail *mail)
 {
-    *letter = (struct letter){.mail = mail};
-    if (mail != NULL) {
-        mail->language = languages_choose(dispatch, bytes_of_text(mail->user_id));
-        mail_append_site_name(dispatch, &letter->site_memory);
-        letter->site = buf_text(&letter->site_memory);
-        buf_append_text(&letter->url, dispatch->options.public_url);
-    }
-    return mail != NULL;
+    struct letter letter = {.mail = mail};
+    mail->language = languages_choose(dispatch, bytes_of_text(mail->user_id));
+    mail_append_site_name(dispatch, &letter.site_memory);
+    letter.site = buf_text(&letter.site_memory);
+    buf_append_text(&letter.url, dispatch->options.public_url);
+    return letter;
 }
 
 /* Sets the subject too. The text may have {site} and {name}. */
@@ -75,13 +73,9 @@ struct mail *letter_invite(struct dispatch *dispatch, const char *inviter,
                            const struct mail_invite *invite)
 {
     const bool is_reset = invite->user_id[0] != '\0' && !invite->is_unclaimed;
-    struct letter letter;
-    if (!begin(&letter, dispatch,
-               mail_create(MAIL_AWAITED, is_reset ? "reset" : "invite", invite->email,
-                           bytes_of_text(invite->user_id)))) {
-        return NULL;
-    }
-    struct mail *mail = letter.mail;
+    struct mail *mail = mail_create(MAIL_AWAITED, is_reset ? "reset" : "invite", invite->email,
+                                    bytes_of_text(invite->user_id));
+    struct letter letter = begin(dispatch, mail);
     const struct language *chosen = language_find(bytes_of_text(invite->language));
     mail->language = chosen != NULL ? chosen : mail->language;
     SCOPED(buf) name = {};
@@ -110,12 +104,8 @@ struct mail *letter_invite(struct dispatch *dispatch, const char *inviter,
 struct mail *letter_reset(struct dispatch *dispatch, const struct account *account,
                           const char *code)
 {
-    struct letter letter;
-    if (!begin(&letter, dispatch,
-               mail_create(MAIL_BACKGROUND, "reset", account->email, account->id))) {
-        return NULL;
-    }
-    struct mail *mail = letter.mail;
+    struct mail *mail = mail_create(MAIL_BACKGROUND, "reset", account->email, account->id);
+    struct letter letter = begin(dispatch, mail);
     mail->version = account->password_index;
     buf_printf(&letter.url, "#invite=%s&user=%s", code, mail->user_id);
     add_heading(&letter, N_("Reset your password for {site}"), "");
@@ -134,12 +124,8 @@ struct mail *letter_reset(struct dispatch *dispatch, const struct account *accou
 struct mail *letter_confirm(struct dispatch *dispatch, const char *user_id, struct bytes email,
                             const char *code)
 {
-    struct letter letter;
-    if (!begin(&letter, dispatch,
-               mail_create(MAIL_AWAITED, "confirm", email, bytes_of_text(user_id)))) {
-        return NULL;
-    }
-    struct mail *mail = letter.mail;
+    struct mail *mail = mail_create(MAIL_AWAITED, "confirm", email, bytes_of_text(user_id));
+    struct letter letter = begin(dispatch, mail);
     buf_printf(&letter.url, "#confirm=%s", code);
     add_heading(&letter, N_("Confirm your address for {site}"), "");
     MAIL_TRANSLATE(mail,
@@ -158,14 +144,12 @@ struct mail *letter_confirm(struct dispatch *dispatch, const char *user_id, stru
 struct mail *mail_create_notice(struct dispatch *dispatch, const struct account *account,
                                 struct bytes email)
 {
-    struct letter letter;
     if (account->email.size == 0 || account_has_email(account, email) ||
-        !mail_options_of(dispatch).is_on ||
-        !begin(&letter, dispatch,
-               mail_create(MAIL_BACKGROUND, "notice", account->email, account->id))) {
+        !mail_options_of(dispatch).is_on) {
         return NULL;
     }
-    struct mail *mail = letter.mail;
+    struct mail *mail = mail_create(MAIL_BACKGROUND, "notice", account->email, account->id);
+    struct letter letter = begin(dispatch, mail);
     char address[MAIL_ADDRESS_BYTES_MAX + 1];
     (void)snprintf(address, sizeof(address), "%.*s", (int)email.size, (const char *)email.data);
     add_heading(&letter, N_("Your address for {site} has changed"), "");
@@ -181,16 +165,14 @@ struct mail *mail_create_notice(struct dispatch *dispatch, const struct account 
 struct mail *mail_create_reset_notice(struct dispatch *dispatch, const struct account *account,
                                       struct bytes email)
 {
-    struct letter letter;
     if (email.size > 0 && !account_has_email(account, email)) {
         return mail_create_notice(dispatch, account, email);
     }
-    if (!mail_may_reset(account) || !mail_options_of(dispatch).is_on ||
-        !begin(&letter, dispatch,
-               mail_create(MAIL_BACKGROUND, "notice", account->email, account->id))) {
+    if (!mail_may_reset(account) || !mail_options_of(dispatch).is_on) {
         return NULL;
     }
-    struct mail *mail = letter.mail;
+    struct mail *mail = mail_create(MAIL_BACKGROUND, "notice", account->email, account->id);
+    struct letter letter = begin(dispatch, mail);
     add_heading(&letter, N_("Your password for {site} has changed"), "");
     MAIL_TRANSLATE(mail,
                    N_("A link has been used to set a new password for your account {user}. Its "
@@ -202,10 +184,8 @@ struct mail *mail_create_reset_notice(struct dispatch *dispatch, const struct ac
 
 struct mail *letter_test(struct dispatch *dispatch, struct bytes email)
 {
-    struct letter letter;
-    if (!begin(&letter, dispatch, mail_create(MAIL_AWAITED, "test", email, (struct bytes){0}))) {
-        return NULL;
-    }
+    struct letter letter =
+        begin(dispatch, mail_create(MAIL_AWAITED, "test", email, (struct bytes){0}));
     add_heading(&letter, N_("Test mail from {site}"), "");
     MAIL_TRANSLATE(letter.mail, N_("Mail works. If this one was filed as spam, check the SPF and "
                                    "DKIM records of the sender's domain."));

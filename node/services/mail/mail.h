@@ -21,8 +21,8 @@ struct mail_options {
 };
 struct mail_options mail_options_of(const struct dispatch *dispatch);
 
-/* As mailer_submit(). `mail` may be NULL, which is ERR_NOMEM. Failures are logged, counted and
- * shown by GetMailStatus. Every done() has run before any service's finish(). */
+/* As mailer_submit(). Failures are logged, counted and shown by GetMailStatus. Every done() has run
+ * before any service's finish(). */
 [[nodiscard]] int mail_send(struct dispatch *dispatch, struct mail *mail);
 /* Appends what mails call this cluster: the organization's name, or else the host of
  * http.public_url. May read the store. */
@@ -30,8 +30,8 @@ void mail_append_site_name(struct dispatch *dispatch, struct buf *out);
 
 /* These fail the call if mail is off, or if `email` is not a valid address. False: the call has
  * been ended. */
-bool mail_check_enabled(struct work *work);
-bool mail_check_address(struct work *work, struct bytes email);
+[[nodiscard]] bool mail_check_enabled(struct work *work);
+[[nodiscard]] bool mail_check_address(struct work *work, struct bytes email);
 
 /* An invite that the caller has created. */
 struct mail_invite {
@@ -54,11 +54,12 @@ void mail_send_confirmation(struct work *work, struct bytes email, const char *c
 
 /* Returns a notice to the account's current address that `email` replaces it; NULL if none is
  * needed. May read the store. */
-struct mail *mail_create_notice(struct dispatch *dispatch, const struct account *account,
-                                struct bytes email);
+[[nodiscard]] struct mail *mail_create_notice(struct dispatch *dispatch,
+                                              const struct account *account, struct bytes email);
 /* The same for a used reset link, which also sets the address to `email` unless that is empty. */
-struct mail *mail_create_reset_notice(struct dispatch *dispatch, const struct account *account,
-                                      struct bytes email);
+[[nodiscard]] struct mail *mail_create_reset_notice(struct dispatch *dispatch,
+                                                    const struct account *account,
+                                                    struct bytes email);
 /* Stores a notice in the log, so that it is sent even if this node fails, and then calls `respond`.
  * Takes ownership of `mail`, which may be NULL. Because its text enters the log, it must contain no
  * secret code, and must suit mail/plain.h. The call's command must have had no deadline. Otherwise

@@ -5,9 +5,8 @@
 #include "dispatch/handler.h"
 #include "raftogram/v1/accounts.pb-c.h"
 
-/* Adds a page to the response; its memory is work->kept. Reader's thread. False: the call has been
- * ended. */
-bool mail_list_invites(struct work *work, const char *page_token,
-                       Raftogram__V1__GetMailStatusResponse *response);
+/* Adds a page to the response. Reader's thread. False: the call has been ended. */
+[[nodiscard]] bool mail_list_invites(struct work *work, const char *page_token,
+                                     Raftogram__V1__GetMailStatusResponse *response);
 
 #endif

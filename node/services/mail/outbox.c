@@ -67,10 +67,9 @@ static bool observe(struct held *held, struct mail_owed *owed)
     if (!held->is_reset) {
         return true;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account_token link;
     rc = chat_find_token(chat, held->hash, &memory, &link);
-    buf_finish(&memory);
     held->has_seen_link |= rc == 0 || held->has_seen_record;
     return rc != ERR_NOT_FOUND || !held->has_seen_link;
 }
@@ -89,11 +88,8 @@ static bool is_current(const struct mail *mail)
     struct account account;
     const int rc = chat_find_account(held->state->dispatch->chat, bytes_of_text(mail->user_id),
                                      &memory, &account);
-    bool is_open = rc != ERR_NOT_FOUND;
-    if (rc == 0) {
-        is_open = mail_may_reset(&account) && account.password_index == mail->version;
-    }
-    return is_open;
+    return rc == 0 ? mail_may_reset(&account) && account.password_index == mail->version
+                   : rc != ERR_NOT_FOUND;
 }
 
 static void release(struct held *held)
@@ -135,7 +131,7 @@ static void on_done(const struct mail *mail)
     release(held);
 }
 
-/* Takes the mail. NULL: it has been dropped. `former_hash` may be NULL. */
+/* Takes the mail. `former_hash` may be NULL. */
 static struct held *hold(struct mail_state *state, struct mail *mail, const uint8_t *hash,
                          const uint8_t *former_hash)
 {
@@ -189,10 +185,8 @@ static void on_stored(struct node_request *request)
 void mail_outbox_send_reset(struct mail_state *state, struct mail *mail, const uint8_t *hash)
 {
     struct held *held = hold(state, mail, hash, NULL);
-    if (held != NULL) {
-        held->is_stored = true;
-        submit(held);
-    }
+    held->is_stored = true;
+    submit(held);
 }
 
 void mail_send_notice(struct work *work, struct mail *mail, void (*respond)(struct work *work))
@@ -206,10 +200,6 @@ void mail_send_notice(struct work *work, struct mail *mail, void (*respond)(stru
     random_bytes(hash, sizeof(hash));
     memcpy(mail->id, hash, sizeof(mail->id));
     struct held *held = hold(mail_state_of(dispatch), mail, hash, NULL);
-    if (held == NULL) {
-        respond(work);
-        return;
-    }
     struct mail_change change = change_of(held, MAIL_OWE_NOTICE);
     change.email = bytes_of_text(mail->to);
     change.error = mail_plain_text(mail);
@@ -260,37 +250,29 @@ static bool is_held(struct mail_state *state, struct bytes hash)
 }
 
 /* A reset gets a new Message-ID, since its link is new. Errors: ERR_NOT_FOUND (the link has ended),
- * ERR_NOMEM, those of the store. */
+ * those of the store. */
 static int rewrite(struct dispatch *dispatch, const struct mail_owed *owed, const char *code,
                    struct mail **out)
 {
     if (owed->text.size > 0) {
         *out = mail_create(MAIL_BACKGROUND, "notice", owed->email, owed->user_id);
-        if (*out == NULL) {
-            return ERR_NOMEM;
-        }
         memcpy((*out)->id, owed->first_hash.data, MAIL_ID_BYTES);
         (*out)->language = languages_choose(dispatch, owed->user_id);
         mail_set_plain_text(*out, owed->text);
         return 0;
     }
-    struct buf memory[2] = {0};
+    SCOPED(buf) link_memory = {}, account_memory = {};
     struct account_token link;
     struct account account;
-    int rc = chat_find_token(dispatch->chat, owed->hash.data, &memory[0], &link);
+    int rc = chat_find_token(dispatch->chat, owed->hash.data, &link_memory, &link);
     if (rc == 0) {
-        rc = chat_find_account(dispatch->chat, owed->user_id, &memory[1], &account);
+        rc = chat_find_account(dispatch->chat, owed->user_id, &account_memory, &account);
     }
-    if (rc == 0 && !mail_is_link_open(owed, &link, &account)) {
-        rc = ERR_NOT_FOUND;
+    if (rc != 0 || !mail_is_link_open(owed, &link, &account)) {
+        return rc != 0 ? rc : ERR_NOT_FOUND;
     }
-    if (rc == 0) {
-        *out = letter_reset(dispatch, &account, code);
-        rc = *out != NULL ? 0 : ERR_NOMEM;
-    }
-    buf_finish(&memory[0]);
-    buf_finish(&memory[1]);
-    return rc;
+    *out = letter_reset(dispatch, &account, code);
+    return 0;
 }
 
 static void settle(struct mail_state *state, const struct mail_owed *owed)
@@ -335,12 +317,10 @@ static void take_over(struct mail_state *state, const struct mail_owed *owed, ui
         return;
     }
     struct held *held = hold(state, mail, code.digest, owed->hash.data);
-    if (held != NULL) {
-        struct mail_change change = change_of(held, MAIL_TAKE_OWED);
-        change.proof = owed->hash;
-        mail_encode_command(&change, &held->proposal.command);
-        mail_propose(state->dispatch, &held->proposal, NODE_OWNER_JOBS, on_stored);
-    }
+    struct mail_change change = change_of(held, MAIL_TAKE_OWED);
+    change.proof = owed->hash;
+    mail_encode_command(&change, &held->proposal.command);
+    mail_propose(state->dispatch, &held->proposal, NODE_OWNER_JOBS, on_stored);
 }
 
 static void scan(struct mail_state *state, struct record_key *cursor, uint64_t now_ms)

@@ -24,11 +24,9 @@ static void forget_note(struct node_request *request)
 
 void mail_note(struct mail_state *state, const struct mail_change *change)
 {
-    struct mail_proposal *proposal = calloc(1, sizeof(*proposal));
-    if (proposal != NULL) {
-        mail_encode_command(change, &proposal->command);
-        mail_propose(state->dispatch, proposal, NODE_OWNER_JOBS, forget_note);
-    }
+    struct mail_proposal *proposal = NEW(*proposal);
+    mail_encode_command(change, &proposal->command);
+    mail_propose(state->dispatch, proposal, NODE_OWNER_JOBS, forget_note);
 }
 
 /* `about` tells this failure from others with the same error. `to` enters the log only if the error

@@ -1,5 +1,4 @@
 /* What the service offers to others and to the daemon. */
-#include "base/errors.h"
 #include "chat/organization/organization.h"
 #include "chat/records/record_queries.h"
 #include "services/mail/state.h"
@@ -28,7 +27,7 @@ void dispatch_set_mail(struct dispatch *dispatch, const struct mail_settings *se
 
 int mail_send(struct dispatch *dispatch, struct mail *mail)
 {
-    return mail != NULL ? mailer_submit(mail_state_of(dispatch)->mailer, mail) : ERR_NOMEM;
+    return mailer_submit(mail_state_of(dispatch)->mailer, mail);
 }
 
 bool mail_check_enabled(struct work *work)
@@ -36,10 +35,8 @@ bool mail_check_enabled(struct work *work)
     if (mail_options_of(work->dispatch).is_on) {
         return true;
     }
-    dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "MAIL_DISABLED",
-                        "mail is off on this node: see mail.url");
-    dispatch_finish_work(work, NULL);
-    return false;
+    return work_fail(work, DISPATCH_FAILED_PRECONDITION, "MAIL_DISABLED",
+                     "mail is off on this node: see mail.url");
 }
 
 bool mail_check_address(struct work *work, struct bytes email)
