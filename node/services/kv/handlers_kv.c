@@ -118,7 +118,7 @@ static bool propose_prepare(struct work *work)
 {
     const Phalanx__ProposeRequest *request = (const void *)work->call->request;
     struct command command = {0};
-    json_t *json = NULL;
+    json_auto_t *json = NULL;
     (void)json_parse((struct bytes){request->data.data, request->data.len}, &json, NULL);
     const char *error = parse_kv_command(json, &command);
     char text[96];
@@ -127,14 +127,11 @@ static bool propose_prepare(struct work *work)
                                  sizeof(text));
     }
     if (error != NULL) {
-        json_decref(json);
         finish_propose(work, error, "");
         return false;
     }
     work->expected_rows = 1;
-    bool is_prepared = work_prepare_command(work, &command);
-    json_decref(json);
-    return is_prepared;
+    return work_prepare_command(work, &command);
 }
 
 static void propose_applied(struct work *work)
@@ -224,45 +221,31 @@ static bool list_keys_prepare(struct work *work)
     return true;
 }
 
-/* The keys of one answer, each terminated by NUL. */
 struct key_page {
-    struct buf *text;
-    size_t count;
+    struct arena *arena;
+    size_t limit;
+    Raftogram__V1__ListKeysResponse response;
 };
 
 static int add_key(void *context, struct bytes key, struct bytes value)
 {
     struct key_page *page = context;
-    (void)value;
-    buf_append(page->text, key.data, key.size);
-    buf_append_byte(page->text, 0);
-    page->count++;
-    return buf_failed(page->text) ? ERR_NOMEM : 0;
+    page->response.has_more = page->response.n_keys == page->limit;
+    if (!page->response.has_more) {
+        PROTO_ADD_TEXT(page->arena, &page->response, keys, key);
+    }
+    return 0;
 }
 
 static void list_keys_read(struct work *work)
 {
     const Raftogram__V1__ListKeysRequest *request = (const void *)work->call->request;
     size_t limit = work_clamp_limit(request->limit);
-    struct key_page page = {.text = &work->command};
-    char *keys[PAGE_LIMIT_MAX + 1];
+    struct key_page page = {&work->arena, limit, RAFTOGRAM__V1__LIST_KEYS_RESPONSE__INIT};
     const struct value_page range = {bytes_of_text(request->after_key),
                                      bytes_of_text(request->prefix), limit + 1};
     int rc = dispatch_list_values(work->dispatch, &work->call->caller, &range, add_key, &page);
-    if (rc != 0) {
-        work_finish_with_error(work, rc);
-        return;
-    }
-    char *at = (char *)work->command.data;
-    for (size_t i = 0; i < page.count; i++) {
-        keys[i] = at;
-        at += strlen(at) + 1;
-    }
-    Raftogram__V1__ListKeysResponse response = RAFTOGRAM__V1__LIST_KEYS_RESPONSE__INIT;
-    response.n_keys = page.count < limit ? page.count : limit;
-    response.keys = keys;
-    response.has_more = page.count > limit;
-    dispatch_finish_work(work, &response.base);
+    work_respond(work, rc, &page.response.base);
 }
 
 const struct method_row kv_methods[] = {

@@ -17,7 +17,7 @@ extern const struct service languages_service;
  * and after an error. May read the store. */
 const struct language *languages_choose(struct dispatch *dispatch, struct bytes user_id);
 /* In prepare(): refuses a `language` that is neither empty nor a tag. False: the call has ended. */
-bool languages_check_tag(struct work *work, const char *tag);
+[[nodiscard]] bool languages_check_tag(struct work *work, const char *tag);
 
 /* For the daemon: sets defaults.language. */
 void dispatch_set_language(struct dispatch *dispatch, const char *tag);

@@ -10,7 +10,6 @@
 #include "dispatch/login/account_status.h"
 #include "dispatch/subscriptions/channel_rows.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* The call's work->kept. */
@@ -21,23 +20,16 @@ struct moving {
     struct claims claims;
 };
 
-static void destroy_moving(void *kept)
+static void finish_moving(void *kept)
 {
     struct moving *moving = kept;
     buf_finish(&moving->member_ids);
     buf_finish(&moving->joined.ids);
-    free(moving);
 }
 
 static bool is_caller(const struct work *work, struct bytes id)
 {
     return bytes_equal(id, bytes_of_text(work->call->caller.principal->subject));
-}
-
-static void refuse(struct work *work, const char *reason, const char *text)
-{
-    dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, reason, "%s", text);
-    dispatch_finish_work(work, NULL);
 }
 
 /* The random id also lets apply recognize a command that is proposed again. */
@@ -48,8 +40,7 @@ static void submit(struct work *work)
     struct move_change change = moving->change;
     uint8_t random[PRIVATE_ID_RANDOM_BYTES];
     char id[PRIVATE_ID_BYTES + 1] = PRIVATE_ID_PREFIX;
-    struct buf roles = {0};
-    struct buf value = {0};
+    SCOPED(buf) roles = {}, value = {};
     random_bytes(random, sizeof(random));
     hex_write(random, sizeof(random), id + strlen(PRIVATE_ID_PREFIX));
     for (size_t i = 0; i < caller->role_count; i++) {
@@ -66,10 +57,7 @@ static void submit(struct work *work)
     work->request.may_repeat = true;
     work->command.failed |=
         buf_failed(&moving->member_ids) || buf_failed(&roles) || buf_failed(&value);
-    const bool is_prepared = work_prepare_command(work, &command);
-    buf_finish(&roles);
-    buf_finish(&value);
-    if (is_prepared) {
+    if (work_prepare_command(work, &command)) {
         work_submit(work);
     }
 }
@@ -81,13 +69,12 @@ static void submit(struct work *work)
 static int check_reader(struct work *work, struct auth_rules *rules, struct bytes id)
 {
     const struct moving *moving = work->kept;
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     struct principal *person = NULL;
     uint64_t role_bits = 0;
     int rc = account_is_id(id) ? chat_find_account(work->dispatch->chat, id, &memory, &account)
                                : ERR_NOT_FOUND;
-    buf_finish(&memory);
     if (rc != 0 && rc != ERR_NOT_FOUND) {
         return rc;
     }
@@ -178,9 +165,10 @@ static void take_joined(struct work *work)
                                              bytes_of_text(work->call->caller.principal->subject));
     bool is_missing = false;
     if (moving->joined.count - has_caller > MOVE_MEMBERS_MAX) {
-        refuse(work, "TOO_MANY_CHANNEL_MEMBERS",
-               "more than 1000 others have joined this channel: name at most 1000 in member_ids, "
-               "and add the rest afterwards");
+        work_fail(
+            work, DISPATCH_FAILED_PRECONDITION, "TOO_MANY_CHANNEL_MEMBERS",
+            "more than 1000 others have joined this channel: name at most 1000 in member_ids, "
+            "and add the rest afterwards");
         return;
     }
     int rc = find_missing(work, has_caller, &is_missing);
@@ -188,9 +176,9 @@ static void take_joined(struct work *work)
     if (rc != 0) {
         work_finish_with_error(work, rc);
     } else if (is_missing) {
-        refuse(work, "JOINS_INCOMPLETE",
-               "not everybody who joined this channel before the cluster was finalized can be "
-               "listed: name the members in member_ids");
+        work_fail(work, DISPATCH_FAILED_PRECONDITION, "JOINS_INCOMPLETE",
+                  "not everybody who joined this channel before the cluster was finalized can be "
+                  "listed: name the members in member_ids");
     } else {
         submit(work);
     }
@@ -244,12 +232,11 @@ static void choose_named(struct work *work)
     const bool may_be_private = moving->claims.may_be_private;
     for (size_t i = 0; i < request->n_member_ids; i++) {
         const struct bytes id = bytes_of_text(request->member_ids[i]);
-        struct buf memory = {0};
+        SCOPED(buf) memory = {};
         struct account account;
         const bool is_unknown =
             needs_accounts && !may_be_private && !is_caller(work, id) && account_is_id(id) &&
             chat_find_account(work->dispatch->chat, id, &memory, &account) == ERR_NOT_FOUND;
-        buf_finish(&memory);
         if (is_unknown) {
             struct dispatch_status *status = &work->call->status;
             dispatch_status_of_refusal(COMMAND_USER_NOT_FOUND, status);
@@ -309,9 +296,9 @@ static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status
 
 static void start(struct work *work)
 {
-    work_keep(work, calloc(1, sizeof(struct moving)), destroy_moving);
+    work_keep(work, ARENA_NEW(&work->arena, struct moving), finish_moving);
     work->catch_up.done = on_caught_up;
-    if (work->kept == NULL || !catch_up_await(work->dispatch, &work->catch_up)) {
+    if (!catch_up_await(work->dispatch, &work->catch_up)) {
         work->request.outcome = NODE_OVERLOADED;
         work_finish_with_outcome(work);
     }
@@ -322,8 +309,8 @@ static bool prepare(struct work *work)
     const Raftogram__V1__MakeChannelPrivateRequest *request = (const void *)work->call->request;
     const char *fault = dispatch_channel_id_fault(request->channel_id);
     if (work->call->caller.principal == NULL) {
-        refuse(work, "AUTH_REQUIRED", "private channels need logins: set auth.mode to required");
-        return false;
+        return work_fail(work, DISPATCH_FAILED_PRECONDITION, "AUTH_REQUIRED",
+                         "private channels need logins: set auth.mode to required");
     }
     if (fault == NULL && request->n_member_ids > MOVE_MEMBERS_MAX) {
         fault = "member_ids must have 0 to 1000 ids";
@@ -340,15 +327,11 @@ static bool prepare(struct work *work)
 
 static void respond(struct work *work)
 {
-    struct channel_info info;
-    struct channel_row row;
     if (work->request.outcome == NODE_OK && work->request.result.outcome == COMMAND_NOT_PUBLIC) {
-        refuse(work, "NOT_PUBLIC", "this channel is private already");
-    } else if (channel_row_of_result(work, &info, &row)) {
-        Raftogram__V1__ChannelResponse response = RAFTOGRAM__V1__CHANNEL_RESPONSE__INIT;
-        response.channel = &row.channel;
-        dispatch_finish_work(work, &response.base);
-        channel_row_finish(&row);
+        work_fail(work, DISPATCH_FAILED_PRECONDITION, "NOT_PUBLIC",
+                  "this channel is private already");
+    } else {
+        channel_row_respond(work);
     }
 }
 

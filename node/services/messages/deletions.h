@@ -14,6 +14,7 @@ size_t deletions_count_edits(const struct work *work,
                              const Raftogram__V1__SendMessageRequest *message);
 /* Adds the edits that a batch would erase to work->expected_rows. False: they are too many, and the
  * call has been ended. */
-bool deletions_check_batch(struct work *work, const Raftogram__V1__SendMessagesRequest *batch);
+[[nodiscard]] bool deletions_check_batch(struct work *work,
+                                         const Raftogram__V1__SendMessagesRequest *batch);
 
 #endif

@@ -13,9 +13,11 @@ static inline bool extras_are_given(const Raftogram__V1__SendMessageRequest *req
 
 /* Adds them to the command, as a view of `memory`, and names its sender. False: the call has been
  * ended. */
-bool extras_prepare(struct work *work, const Raftogram__V1__SendMessageRequest *request,
-                    struct buf *memory, struct command *command);
+[[nodiscard]] bool extras_prepare(struct work *work,
+                                  const Raftogram__V1__SendMessageRequest *request,
+                                  struct buf *memory, struct command *command);
 /* The leader's check of what a follower says about the sender's permissions. */
-bool extras_are_allowed(const struct leader_check *leader, const struct command *message);
+[[nodiscard]] bool extras_are_allowed(const struct leader_check *leader,
+                                      const struct command *message);
 
 #endif

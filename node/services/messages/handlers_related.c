@@ -5,7 +5,6 @@
 #include "dispatch/handler.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -68,7 +67,7 @@ static int add_listed(struct chat *chat, const struct channel_key *channel,
                       const struct record_key *record, uint64_t number, struct collection *found)
 {
     struct message_page *page = found->page;
-    struct buf list = {0};
+    SCOPED(buf) list = {};
     int rc = chat_get_value(chat, record_key_bytes(record), &list);
     for (size_t at = 0; at + sizeof(uint64_t) <= list.size && rc == 0; at += sizeof(uint64_t)) {
         struct message_page *one = NULL;
@@ -92,7 +91,6 @@ static int add_listed(struct chat *chat, const struct channel_key *channel,
         }
         page_unref(one);
     }
-    buf_finish(&list);
     return rc == ERR_NOT_FOUND || rc == ERR_TRIMMED ? 0 : rc;
 }
 
@@ -117,32 +115,26 @@ static void read_related_read(struct work *work)
     const Raftogram__V1__ReadRelatedRequest *request = (const void *)work->call->request;
     struct chat *chat = work->dispatch->chat;
     struct channel_info channel;
-    struct message_page *page = NULL;
-    struct stored_messages *messages = NULL;
     if (!work_find_channel(work, request->channel_id, &channel)) {
         return;
     }
-    page = page_create(PAGE_MESSAGES_MAX);
+    struct message_page *page = page_create(PAGE_MESSAGES_MAX);
     struct collection found = {.page = page};
     (void)parse_token(request->page_token, &found.after);
     int rc = page != NULL ? add_related(chat, &channel, request, &found) : ERR_NOMEM;
     bool has_more = rc == ERR_FULL;
-    if (rc == 0 || has_more) {
-        messages = stored_messages_create(page);
-        rc = messages != NULL ? 0 : ERR_NOMEM;
-    }
-    if (rc != 0) {
-        work_finish_with_error(work, rc);
+    rc = has_more ? 0 : rc;
+    struct stored_messages *messages = rc == 0 ? stored_messages_create(page) : NULL;
+    if (messages == NULL) {
+        work_finish_with_error(work, rc != 0 ? rc : ERR_NOMEM);
     } else {
         Raftogram__V1__ReadRelatedResponse response = RAFTOGRAM__V1__READ_RELATED_RESPONSE__INIT;
         response.n_messages = messages->count;
         response.messages = messages->list;
         response.has_more = has_more;
-        char token[TOKEN_DIGITS + 1];
         if (has_more) {
-            snprintf(token, sizeof(token), "%04x%016" PRIx64, (uint16_t)found.after.list,
-                     found.after.sequence);
-            response.next_page_token = token;
+            response.next_page_token = arena_printf(
+                &work->arena, "%04x%016" PRIx64, (uint16_t)found.after.list, found.after.sequence);
         }
         dispatch_finish_work(work, &response.base);
     }

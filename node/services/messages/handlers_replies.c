@@ -9,6 +9,7 @@
 #include "services/messages/state.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* Of one call. */
 #define SCANNED_MESSAGES_MAX 50000
@@ -60,11 +61,6 @@ static bool is_sought(const struct scan *scan, uint64_t target_sequence)
     return target_sequence != 0 &&
            bsearch(&target_sequence, scan->request->target_sequences,
                    scan->request->n_target_sequences, sizeof(uint64_t), compare_sequences) != NULL;
-}
-
-static uint64_t earlier(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
 }
 
 static bool is_spent(const struct scan *scan)
@@ -129,7 +125,7 @@ static int list_thread(struct scan *scan, uint64_t root, size_t limit)
                           limit, add_thread_reply, threads);
     if (rc == 0 && threads->count - count_before == limit) {
         threads->last_sequence =
-            earlier(threads->last_sequence, threads->sequences[threads->count - 1]);
+            MIN(threads->last_sequence, threads->sequences[threads->count - 1]);
     }
     return rc;
 }
@@ -174,8 +170,8 @@ static int list_threads(struct scan *scan)
     if (scan->request->target_sequences[0] < scan->reader.channel->first_sequence) {
         return 0;
     }
-    uint64_t *roots = calloc(count, sizeof(*roots));
-    int rc = roots == NULL ? ERR_NOMEM : find_roots(scan, roots);
+    uint64_t roots[PAGE_LIMIT_MAX] = {};
+    int rc = find_roots(scan, roots);
     if (rc == 0) {
         qsort(roots, count, sizeof(*roots), compare_sequences);
         threads->last_sequence = scan->reader.channel->last_sequence;
@@ -186,7 +182,6 @@ static int list_threads(struct scan *scan)
             rc = list_thread(scan, roots[i], share);
         }
     }
-    free(roots);
     if (threads->count > 0) {
         qsort(threads->sequences, threads->count, sizeof(uint64_t), compare_sequences);
     }
@@ -238,14 +233,13 @@ static int scan_step(struct scan *scan)
 {
     const uint64_t place = scan->sequence % QUOTE_BLOCK_MESSAGES;
     const uint64_t block_last = scan->sequence - place + QUOTE_BLOCK_MESSAGES;
-    const uint64_t imported_last =
-        earlier(scan->imported.last_sequence, scan->threads.last_sequence);
+    const uint64_t imported_last = MIN(scan->imported.last_sequence, scan->threads.last_sequence);
     if (scan->sequence >= scan->imported.after_sequence && scan->sequence < imported_last) {
         return skip_to(scan, imported_last, NULL);
     }
     if (place != 0 || block_last > scan->threads.last_sequence) {
         return scan_page(scan,
-                         earlier(block_last, scan->reader.channel->last_sequence) - scan->sequence);
+                         MIN(block_last, scan->reader.channel->last_sequence) - scan->sequence);
     }
     struct quote_list list;
     int rc = quote_reader_list(&scan->reader, scan->sequence, &list);
@@ -269,11 +263,6 @@ static int scan_channel(struct scan *scan)
     return rc == ERR_FULL || rc == ERR_TRIMMED ? 0 : rc; /* the next call starts behind the trim */
 }
 
-static uint64_t later(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 static void replies_read(struct work *work)
 {
     const Raftogram__V1__ReadRepliesRequest *request = (const void *)work->call->request;
@@ -281,15 +270,15 @@ static void replies_read(struct work *work)
     if (!work_find_channel(work, request->channel_id, &channel)) {
         return;
     }
-    uint64_t start = later(later(request->after_sequence, request->target_sequences[0]),
-                           channel.first_sequence - 1);
+    uint64_t start =
+        MAX(MAX(request->after_sequence, request->target_sequences[0]), channel.first_sequence - 1);
     struct scan scan = {
         .request = request,
         .reader = {.blocks = &messages_state_of(work->dispatch)->quote_blocks,
                    .chat = work->dispatch->chat,
                    .channel = &channel},
         .limit = work_clamp_limit(request->limit),
-        .sequence = earlier(start, channel.last_sequence),
+        .sequence = MIN(start, channel.last_sequence),
     };
     scan.found = page_create(scan.limit);
     int rc = scan.found != NULL ? scan_channel(&scan) : ERR_NOMEM;

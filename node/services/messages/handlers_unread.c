@@ -63,8 +63,7 @@ struct unread_rows {
     uint64_t begin_ns;
     struct unread_progress progress;
     char after[COMMAND_ID_BYTES_MAX + 1]; /* the last channel that is done */
-    size_t count;
-    Raftogram__V1__UnreadRow *list[PAGE_LIMIT_MAX]; /* each is followed by its channel's id */
+    Raftogram__V1__ListUnreadResponse response;
 };
 
 static int add_row(struct work *work, struct channel_info *info, const struct chat_reader *reader,
@@ -82,13 +81,8 @@ static int add_row(struct work *work, struct channel_info *info, const struct ch
     if (rc == ERR_NOT_FOUND) {
         return 0; /* deleted since the list was read */
     }
-    Raftogram__V1__UnreadRow *copy = malloc(sizeof(*copy) + size);
-    if (copy == NULL) {
-        return ERR_NOMEM;
-    }
-    *copy = row;
-    copy->channel_id = memcpy(copy + 1, rows->after, size);
-    rows->list[rows->count++] = copy;
+    row.channel_id = arena_text(&work->arena, bytes_of_text(rows->after));
+    *PROTO_ADD(&work->arena, &rows->response, rows) = row;
     return 0;
 }
 
@@ -98,7 +92,8 @@ static int add_rows(struct work *work, bool *has_more)
     const Raftogram__V1__ListUnreadRequest *request = (const void *)work->call->request;
     const struct unread_rows *rows = work->progress;
     const size_t limit = work_clamp_limit(request->limit);
-    size_t count = limit - rows->count < LISTED_AT_ONCE ? limit - rows->count : LISTED_AT_ONCE;
+    const size_t left = limit - rows->response.n_rows;
+    size_t count = left < LISTED_AT_ONCE ? left : LISTED_AT_ONCE;
     struct channel_info *infos = malloc(count * sizeof(*infos));
     if (infos == NULL) {
         return ERR_NOMEM;
@@ -120,30 +115,20 @@ static int add_rows(struct work *work, bool *has_more)
         rc = add_row(work, &infos[i], &reader, &budget);
     }
     free(infos);
-    return rc == 0 && *has_more && rows->count < limit ? ERR_BUSY : rc;
+    return rc == 0 && *has_more && rows->response.n_rows < limit ? ERR_BUSY : rc;
 }
 
 static void respond(struct work *work, int rc, bool has_more)
 {
     struct unread_rows *rows = work->progress;
-    if (rc == ERR_BUSY && rows->count == 0) {
-        dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
-                            "a long channel is still being counted: ask again");
-        dispatch_finish_work(work, NULL);
-    } else if (rc != 0 && rc != ERR_BUSY) {
-        work_finish_with_error(work, rc);
-    } else {
-        Raftogram__V1__ListUnreadResponse response = RAFTOGRAM__V1__LIST_UNREAD_RESPONSE__INIT;
-        response.n_rows = rows->count;
-        response.rows = rows->list;
-        response.has_more = has_more || rc == ERR_BUSY;
-        dispatch_finish_work(work, &response.base);
-    }
-    for (size_t i = 0; i < rows->count; i++) {
-        free(rows->list[i]);
-    }
     unread_progress_finish(&rows->progress);
-    free(rows);
+    if (rc == ERR_BUSY && rows->response.n_rows == 0) {
+        work_fail(work, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                  "a long channel is still being counted: ask again");
+        return;
+    }
+    rows->response.has_more = has_more || rc == ERR_BUSY;
+    work_respond(work, rc == ERR_BUSY ? 0 : rc, &rows->response.base);
 }
 
 static void run_slice(struct reader_job *job, struct reader *reader)
@@ -153,7 +138,7 @@ static void run_slice(struct reader_job *job, struct reader *reader)
     bool has_more = false;
     int rc = add_rows(work, &has_more);
     uint64_t taken_ns = clock_monotonic_ns(clock_system()) - rows->begin_ns;
-    if (rc == ERR_BUSY && taken_ns < (rows->count > 0 ? COUNTING_NS : COUNTING_NS_MAX)) {
+    if (rc == ERR_BUSY && taken_ns < (rows->response.n_rows > 0 ? COUNTING_NS : COUNTING_NS_MAX)) {
         work_post(work, run_slice);
     } else {
         respond(work, rc, has_more);
@@ -163,11 +148,8 @@ static void run_slice(struct reader_job *job, struct reader *reader)
 static void list_unread_read(struct work *work)
 {
     const Raftogram__V1__ListUnreadRequest *request = (const void *)work->call->request;
-    struct unread_rows *rows = work->progress = calloc(1, sizeof(*rows));
-    if (rows == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
+    struct unread_rows *rows = work->progress = ARENA_NEW(&work->arena, *rows);
+    raftogram__v1__list_unread_response__init(&rows->response);
     rows->begin_ns = clock_monotonic_ns(clock_system());
     memcpy(rows->after, request->after_channel_id, strlen(request->after_channel_id));
     run_slice(&work->job, NULL);

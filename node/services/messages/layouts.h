@@ -7,10 +7,10 @@
 struct work;
 
 /* For any request with messages. False: `status` says why not. */
-bool layouts_derive(const struct dispatch *dispatch, ProtobufCMessage *request,
-                    struct dispatch_status *status);
+[[nodiscard]] bool layouts_derive(const struct dispatch *dispatch, ProtobufCMessage *request,
+                                  struct dispatch_status *status);
 /* Wraps the prepare() of such a method. With large layouts `prepare` runs twice: for the call's
  * admission, and then on the parser's thread. That uses work->kept. */
-bool layouts_prepare(struct work *work, bool (*prepare)(struct work *work));
+[[nodiscard]] bool layouts_prepare(struct work *work, bool (*prepare)(struct work *work));
 
 #endif

@@ -12,9 +12,9 @@ struct work;
 struct Raftogram__V1__SendMessageRequest;
 /* For a method that sends a message: validates it as SendMessage does, and passes the SEND_MESSAGE
  * command, still without claims, to `prepare`. False: the call has been ended. */
-bool messages_prepare_send(struct work *work,
-                           const struct Raftogram__V1__SendMessageRequest *request,
-                           bool (*prepare)(struct work *work, const struct command *message));
+[[nodiscard]] bool
+messages_prepare_send(struct work *work, const struct Raftogram__V1__SendMessageRequest *request,
+                      bool (*prepare)(struct work *work, const struct command *message));
 
 /* One stream of Messenger.Publish. The client sends *frames*, each a batch of messages, without
  * waiting for responses. They are stored and acknowledged in order. A frame that cannot be stored

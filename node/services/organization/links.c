@@ -12,22 +12,17 @@
 
 #define PLACEHOLDER "{id}"
 
-void links_fill(const struct links *links, struct links_memory *memory,
+void links_fill(const struct links *links, struct arena *arena,
                 Raftogram__V1__OrganizationResponse *response)
 {
-    (void)snprintf(memory->call_url, sizeof(memory->call_url), "%.*s", (int)links->call_url.size,
-                   links->call_url.size > 0 ? (const char *)links->call_url.data : "");
-    response->call_url = memory->call_url;
-    response->patterns = memory->list;
+    response->call_url = arena_text(arena, links->call_url);
     const char *texts = links->patterns.data;
-    for (size_t at = 0; at < links->patterns.size; response->n_patterns++) {
-        Raftogram__V1__LinkPattern *pattern = &memory->patterns[response->n_patterns];
-        raftogram__v1__link_pattern__init(pattern);
+    for (size_t at = 0; at < links->patterns.size;) {
+        Raftogram__V1__LinkPattern *pattern = PROTO_ADD(arena, response, patterns);
         pattern->prefix = unconst(texts + at);
         at += strlen(pattern->prefix) + 1;
         pattern->url = unconst(texts + at);
         at += strlen(pattern->url) + 1;
-        memory->list[response->n_patterns] = pattern;
     }
 }
 
@@ -93,13 +88,11 @@ static const char *problem_of_prefix(const Raftogram__V1__SetLinksRequest *reque
 /* Returns false. The text is quoted only if it is safe to print. */
 static bool refuse(struct work *work, const char *field, const char *text, const char *problem)
 {
-    char message[256];
     if (strlen(text) <= 150 && is_one_word(text)) {
-        (void)snprintf(message, sizeof(message), "%s \"%.150s\" %s", field, text, problem);
-    } else {
-        (void)snprintf(message, sizeof(message), "%s %s", field, problem);
+        return work_fail(work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "%s \"%s\" %s", field,
+                         text, problem);
     }
-    return work_refuse_field(work, "INVALID_FIELD", message);
+    return work_fail(work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "%s %s", field, problem);
 }
 
 static bool check_request(struct work *work, const Raftogram__V1__SetLinksRequest *request)

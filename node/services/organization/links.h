@@ -6,15 +6,8 @@
 #include "dispatch/handler.h"
 #include "raftogram/v1/accounts.pb-c.h"
 
-/* What a response points to. */
-struct links_memory {
-    char call_url[LINKS_URL_BYTES_MAX + 1];
-    Raftogram__V1__LinkPattern patterns[LINKS_PATTERNS_MAX];
-    Raftogram__V1__LinkPattern *list[LINKS_PATTERNS_MAX];
-};
-
 /* The patterns' texts are views into `links`. */
-void links_fill(const struct links *links, struct links_memory *memory,
+void links_fill(const struct links *links, struct arena *arena,
                 Raftogram__V1__OrganizationResponse *response);
 
 extern const struct method_row links_methods[];

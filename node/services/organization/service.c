@@ -11,38 +11,28 @@
 #include "services/organization/links.h"
 #include "services/organization/organization.h"
 
-#include <stdio.h>
-
 /* The reads need no credential, so they must not fill the node's queue. Further ones get what this
  * node has applied. */
 #define LINEARIZABLE_READS_MAX 64
-#define URL_BYTES_MAX (sizeof(ORGANIZATION_LOGO_PATH) + (size_t)2 * ORGANIZATION_VERSION_BYTES)
 
 struct organization_state {
     atomic_uint linearizable_reads;
 };
 
-static void write_url(struct bytes version, char out[URL_BYTES_MAX])
+static char *write_url(struct arena *arena, struct bytes version)
 {
     char digits[2 * ORGANIZATION_VERSION_BYTES + 1];
     hex_write(version.data, version.size, digits);
-    (void)snprintf(out, URL_BYTES_MAX, "%s%s", version.size > 0 ? ORGANIZATION_LOGO_PATH : "",
-                   digits);
+    return arena_printf(arena, "%s%s", version.size > 0 ? ORGANIZATION_LOGO_PATH : "", digits);
 }
 
 static void respond(struct work *work, const struct organization *organization,
                     const struct links *links)
 {
-    struct links_memory memory;
-    char name[ORGANIZATION_NAME_BYTES_MAX + 1];
-    char url[URL_BYTES_MAX];
-    (void)snprintf(name, sizeof(name), "%.*s", (int)organization->name.size,
-                   organization->name.size > 0 ? (const char *)organization->name.data : "");
-    write_url(organization->logo_version, url);
     Raftogram__V1__OrganizationResponse response = RAFTOGRAM__V1__ORGANIZATION_RESPONSE__INIT;
-    response.name = name;
-    response.logo_url = url;
-    links_fill(links, &memory, &response);
+    response.name = arena_text(&work->arena, organization->name);
+    response.logo_url = write_url(&work->arena, organization->logo_version);
+    links_fill(links, &work->arena, &response);
     dispatch_finish_work(work, &response.base);
 }
 
@@ -152,9 +142,7 @@ static void get_logo_read(struct work *work)
     struct organization_logo logo;
     int rc = CHAT_FIND(work->dispatch->chat, &work->command, &logo, logo_record);
     if (rc == ERR_NOT_FOUND) {
-        dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "AVATAR_NOT_FOUND",
-                            "the organization has no logo");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_NOT_FOUND, "AVATAR_NOT_FOUND", "the organization has no logo");
         return;
     }
     const char *type = rc == 0 ? accounts_image_type(logo.image) : NULL;
@@ -162,12 +150,10 @@ static void get_logo_read(struct work *work)
         work_finish_with_error(work, rc != 0 ? rc : ERR_CORRUPT);
         return;
     }
-    char url[URL_BYTES_MAX];
-    write_url(logo.version, url);
     Raftogram__V1__GetLogoResponse response = RAFTOGRAM__V1__GET_LOGO_RESPONSE__INIT;
     response.image = (ProtobufCBinaryData){logo.image.size, unconst(logo.image.data)};
     response.content_type = unconst(type);
-    response.logo_url = url;
+    response.logo_url = write_url(&work->arena, logo.version);
     dispatch_finish_work(work, &response.base);
 }
 

@@ -100,12 +100,8 @@ static void get_online_read(struct work *work)
         respond(work, request->user_ids, request->n_user_ids);
         return;
     }
-    struct search *search = calloc(1, sizeof(*search));
+    struct search *search = NEW(*search);
     work_keep(work, search, free);
-    if (search == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
     for (size_t i = 0; i < request->n_user_ids; i++) {
         search->ids[i] = request->user_ids[i];
     }

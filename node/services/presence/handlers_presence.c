@@ -1,12 +1,10 @@
 /* GetPresence and SendSignal. They ask the leader only about a channel that this node does not know
  * (yet), so that they work without a quorum, and about a private one, whose members may have
  * changed. */
-#include "base/errors.h"
 #include "dispatch/handler.h"
 #include "services/presence/presence.h"
 #include "services/presence/presences.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- the channel ---- */
@@ -52,33 +50,16 @@ static void get_presence_read(struct work *work)
     if (!check_channel(work, request->channel_id)) {
         return;
     }
-    struct presence_list *list = malloc(sizeof(*list));
-    char **names = calloc(PRESENCE_NAMES_MAX, sizeof(*names));
-    bool is_whole = list != NULL && names != NULL;
-    size_t count = 0;
-    if (is_whole) {
-        pthread_mutex_lock(&presences->lock);
-        presence_get(presences->presence, bytes_of_text(request->channel_id), list);
-        for (; is_whole && count < list->name_count; count++) {
-            names[count] = strdup(list->names[count]);
-            is_whole = names[count] != NULL;
-        }
-        pthread_mutex_unlock(&presences->lock);
+    Raftogram__V1__GetPresenceResponse response = RAFTOGRAM__V1__GET_PRESENCE_RESPONSE__INIT;
+    struct presence_list list;
+    pthread_mutex_lock(&presences->lock);
+    presence_get(presences->presence, bytes_of_text(request->channel_id), &list);
+    for (size_t i = 0; i < list.name_count; i++) {
+        PROTO_ADD_TEXT(&work->arena, &response, user_ids, bytes_of_text(list.names[i]));
     }
-    if (is_whole) {
-        Raftogram__V1__GetPresenceResponse response = RAFTOGRAM__V1__GET_PRESENCE_RESPONSE__INIT;
-        response.n_user_ids = count;
-        response.user_ids = names;
-        response.count = list->count;
-        dispatch_finish_work(work, &response.base);
-    } else {
-        work_finish_with_error(work, ERR_NOMEM);
-    }
-    for (size_t i = 0; i < count; i++) {
-        free(names[i]);
-    }
-    free(names);
-    free(list);
+    pthread_mutex_unlock(&presences->lock);
+    response.count = list.count;
+    dispatch_finish_work(work, &response.base);
 }
 
 static void get_presence_here(struct reader_job *job, struct reader *reader)
@@ -136,9 +117,8 @@ static void send_signal_read(struct work *work)
     pthread_mutex_unlock(&presences->lock);
     mailbox_wake(&presences->mailbox);
     if (rc != 0) {
-        dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
-                            "too many signals wait: this one was not sent");
-        dispatch_finish_work(work, NULL);
+        work_fail(work, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
+                  "too many signals wait: this one was not sent");
         return;
     }
     Raftogram__V1__SendSignalResponse response = RAFTOGRAM__V1__SEND_SIGNAL_RESPONSE__INIT;

@@ -22,9 +22,10 @@ struct dispatch_presence_events {
 /* Decides whether the caller may subscribe as `user_id`. `*name` is the user to open with: the
  * caller's own if `user_id` is empty and callers are known. Freed by the caller of this function.
  * False: `status` says why. */
-bool dispatch_presence_allow(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                             const char *channel_id, const char *user_id, char **name,
-                             struct dispatch_status *status);
+[[nodiscard]] bool dispatch_presence_allow(struct dispatch *dispatch,
+                                           const struct dispatch_caller *caller,
+                                           const char *channel_id, const char *user_id, char **name,
+                                           struct dispatch_status *status);
 /* `user_id` may be empty: the subscriber is not seen. `*out` is valid until
  * dispatch_presence_close(). Errors: ERR_NOMEM, ERR_FULL. */
 [[nodiscard]] int dispatch_presence_open(struct dispatch *dispatch,

@@ -2,6 +2,7 @@
 #include "services/previews/cache.h"
 
 #include "base/clock.h"
+#include "base/memory.h"
 
 #include <stdlib.h>
 
@@ -90,11 +91,9 @@ struct preview_entry *preview_cache_get(struct preview_cache *cache, const struc
         entry->references++;
         return entry;
     }
-    struct preview_entry *entry = malloc(sizeof(*entry));
-    if (entry != NULL) {
-        *entry = (struct preview_entry){.key = *key, .references = 1};
-        list_init(&entry->use_link);
-        list_push_back(bucket, &entry->bucket_link);
-    }
+    struct preview_entry *entry = NEW(*entry);
+    *entry = (struct preview_entry){.key = *key, .references = 1};
+    list_init(&entry->use_link);
+    list_push_back(bucket, &entry->bucket_link);
     return entry;
 }

@@ -29,8 +29,9 @@ struct preview_cache {
 
 void preview_cache_init(struct preview_cache *cache);
 void preview_cache_finish(struct preview_cache *cache);
-/* Finds or creates the entry, and returns a reference. NULL: out of memory. */
-struct preview_entry *preview_cache_get(struct preview_cache *cache, const struct preview_key *key);
+/* Finds or creates the entry, and returns a reference. */
+[[nodiscard]] struct preview_entry *preview_cache_get(struct preview_cache *cache,
+                                                      const struct preview_key *key);
 void preview_cache_release(struct preview_cache *cache, struct preview_entry *entry);
 /* Keeps an entry that has its result now. */
 void preview_cache_keep(struct preview_cache *cache, struct preview_entry *entry);
