@@ -1,6 +1,7 @@
 /* Unary calls: their limits, and their way from the node's thread back to the loop. */
 #include "common/session.h"
 
+#include "base/memory.h"
 #include "json/json.h"
 
 #include <string.h>
@@ -113,6 +114,14 @@ static bool admit(struct client_call *call, struct client_session *session, size
     }
     tally_add(&host->subject_calls, call->subject, 1);
     return true;
+}
+
+void *client_new_request(enum dispatch_method_id method)
+{
+    const ProtobufCMessageDescriptor *type = dispatch_method(method)->input;
+    void *request = memory_new(type->sizeof_message);
+    protobuf_c_message_init(type, request);
+    return request;
 }
 
 struct client_call *client_call_create(struct client_session *session,

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "common/session.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -102,18 +103,14 @@ void download_seek(struct download *download, uint64_t offset, uint64_t length)
 
 static ProtobufCMessage *create_request(const struct download *download, uint64_t length)
 {
-    Raftogram__V1__DownloadFileRequest *request = malloc(sizeof(*request));
-    if (request == NULL) {
+    char *file_id = strdup(download->file_id);
+    if (file_id == NULL) {
         return NULL;
     }
-    raftogram__v1__download_file_request__init(request);
+    Raftogram__V1__DownloadFileRequest *request = client_new_request(DISPATCH_DOWNLOAD_FILE);
+    request->file_id = file_id;
     request->offset = download->offset;
     request->length = length;
-    request->file_id = strdup(download->file_id);
-    if (request->file_id == NULL) {
-        free(request);
-        return NULL;
-    }
     return &request->base;
 }
 

@@ -45,8 +45,7 @@ ProtobufCMessage *client_copy_message(const ProtobufCMessage *message)
 {
     SCOPED(buf) packed = {};
     pack(message, &packed);
-    ProtobufCMessage *copy = unpack(message->descriptor, &packed);
-    return copy;
+    return unpack(message->descriptor, &packed);
 }
 
 static void drop(struct exchange *exchange, void **response, struct budget_claim *claim)

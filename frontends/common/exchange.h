@@ -62,7 +62,7 @@ void exchange_then(struct exchange *exchange, exchange_step *then);
 void *exchange_keep(struct exchange *exchange);
 
 /* Returns a copy that dispatch can own, or NULL without memory. */
-ProtobufCMessage *client_copy_message(const ProtobufCMessage *message);
+[[nodiscard]] ProtobufCMessage *client_copy_message(const ProtobufCMessage *message);
 bool client_has_reason(const struct dispatch_status *status, const char *reason);
 /* True if the same call may succeed later on this node. */
 bool client_is_transient(const struct dispatch_status *status);

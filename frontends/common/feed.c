@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,10 +52,8 @@ static void on_ended(void *context, const struct dispatch_status *status)
         stop_reading(source);
         atomic_store(&source->feed->has_page, false);
     }
-    source->status = malloc(sizeof(*status));
-    if (source->status != NULL) {
-        *source->status = *status;
-    }
+    source->status = NEW(*source->status);
+    *source->status = *status;
     tell(source, FEED_ENDED);
 }
 
@@ -162,10 +161,8 @@ static void tell_end(struct feed_source *source)
         (source->is_open && !source->is_started)) {
         return;
     }
-    struct dispatch_status no_memory;
-    client_set_overloaded(&no_memory, "out of memory");
     source->is_ended = false;
-    feed->events->ended(source, source->status != NULL ? source->status : &no_memory);
+    feed->events->ended(source, source->status);
 }
 
 void feed_start(struct feed_source *source)

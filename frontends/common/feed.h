@@ -25,7 +25,7 @@ struct feed_source {
     bool is_reading;
     struct message_page *arrived;
     struct budget_claim arrived_claim;
-    struct dispatch_status *status; /* why it ended; NULL: there was no memory for that */
+    struct dispatch_status *status; /* why it ended */
     uint64_t last_sequence;
     char cluster_id[CLUSTER_ID_HEX_BYTES + 1];
     /* The loop's. */

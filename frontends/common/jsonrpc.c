@@ -18,7 +18,7 @@ static int refuse(struct jsonrpc_fault *fault, int code, const char *message)
 int jsonrpc_parse(struct bytes text, struct jsonrpc_message *out, struct jsonrpc_fault *fault)
 {
     struct json_error error;
-    json_t *root;
+    json_auto_t *root = NULL;
     int rc = json_parse(text, &root, &error);
     if (rc == ERR_INVALID) {
         fault->code = JSONRPC_PARSE_ERROR;
@@ -31,15 +31,14 @@ int jsonrpc_parse(struct bytes text, struct jsonrpc_message *out, struct jsonrpc
     bool is_batch = json_is_array(root);
     size_t count = is_batch ? json_array_size(root) : 1;
     if (count == 0) {
-        json_decref(root);
         return refuse(fault, JSONRPC_INVALID_REQUEST, "invalid request: an empty batch");
     }
     if (count > JSONRPC_BATCH_MAX) {
-        json_decref(root);
         return refuse(fault, JSONRPC_INVALID_REQUEST,
                       "invalid request: a batch holds at most 100 requests");
     }
-    *out = (struct jsonrpc_message){.root = root, .is_batch = is_batch, .count = count};
+    *out =
+        (struct jsonrpc_message){.root = json_incref(root), .is_batch = is_batch, .count = count};
     return 0;
 }
 

@@ -6,7 +6,8 @@
 
 /* Adds to the beginning of a line, which is charged to the port. Keeps at most `size_max` bytes,
  * and drops the rest. Returns false without memory. */
-bool lines_keep(struct net_port *port, struct buf *partial, struct bytes more, size_t size_max);
+[[nodiscard]] bool lines_keep(struct net_port *port, struct buf *partial, struct bytes more,
+                              size_t size_max);
 void lines_drop(struct net_port *port, struct buf *partial);
 
 /* For a connection's first line. A web page can make a browser send a request to any port, with

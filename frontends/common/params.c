@@ -81,15 +81,13 @@ static int apply_command(const json_t *params, ProtobufCMessage *message, struct
         }
     }
     buf_append_byte(&command, '}');
-    int rc = 0;
     if (count > 0 && member(params, "data") != NULL) {
-        rc = refuse(fault, "data: give either data or op, key and value");
-    } else if (buf_failed(&command)) {
-        rc = ERR_NOMEM;
-    } else if (count > 0) {
-        rc = set_bytes(&request->data, command.data, command.size);
+        return refuse(fault, "data: give either data or op, key and value");
     }
-    return rc;
+    if (buf_failed(&command)) {
+        return ERR_NOMEM;
+    }
+    return count > 0 ? set_bytes(&request->data, command.data, command.size) : 0;
 }
 
 int params_decode(const struct dispatch_method *method, const json_t *params,

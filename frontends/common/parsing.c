@@ -1,6 +1,7 @@
 /* Calls whose bodies are parsed away from the event loop. */
 #include "common/session.h"
 
+#include "base/memory.h"
 #include "dispatch/jobs.h"
 
 #include <stdlib.h>
@@ -95,11 +96,11 @@ void client_call_parse(struct client_call *call, struct client_body body)
                       "later");
         return;
     }
-    struct parsing *parsing = body.is_large ? malloc(sizeof(*parsing)) : NULL;
-    if (parsing == NULL) {
+    if (!body.is_large) {
         submit(&here, NULL);
         return;
     }
+    struct parsing *parsing = NEW(*parsing);
     *parsing = here;
     budget_attribute(host->memory, &parsing->claim, body.owner, body.arriving_bytes);
     atomic_fetch_add(waiting_of(parsing), 1);

@@ -1,6 +1,8 @@
 /* Keeps the renderings of a page in its memo. */
 #include "common/rendering.h"
 
+#include "base/memory.h"
+
 #include <stdlib.h>
 
 struct renderings {
@@ -42,11 +44,8 @@ const struct rendering *rendering_share(struct feed *feed, unsigned variant,
 {
     struct dispatch_rows *rows = dispatch_page_rows(feed->page);
     if (rows->memo == NULL) {
-        rows->memo = calloc(1, sizeof(struct renderings));
+        rows->memo = NEW(struct renderings);
         rows->free_memo = free_renderings;
-    }
-    if (rows->memo == NULL) {
-        return NULL;
     }
     struct rendering **page = &((struct renderings *)rows->memo)->variants[variant];
     *page = *page != NULL ? *page : render(rows, write, context);

@@ -1,6 +1,8 @@
 /* Rosters: their lists of users, and the notices of presence. */
 #include "common/roster.h"
 
+#include "base/memory.h"
+
 #include <search.h>
 #include <stdlib.h>
 #include <string.h>
@@ -135,14 +137,12 @@ static void run_delivery(struct net_task *task)
 static void on_notice(void *context, struct presence_notice *notice)
 {
     struct roster *roster = context;
-    struct delivery *delivery = calloc(1, sizeof(*delivery));
-    if (delivery != NULL) {
-        delivery->task.run = run_delivery;
-        delivery->roster = roster;
-        delivery->notice = dispatch_notice_ref(notice);
-        roster->references++;
-        net_post(net_port_loop(roster->host->port, 0), &delivery->task);
-    }
+    struct delivery *delivery = NEW(*delivery);
+    delivery->task.run = run_delivery;
+    delivery->roster = roster;
+    delivery->notice = dispatch_notice_ref(notice);
+    roster->references++;
+    net_post(net_port_loop(roster->host->port, 0), &delivery->task);
 }
 
 void roster_close(struct roster *roster)

@@ -30,13 +30,14 @@ struct roster {
 };
 
 /* Finds the roster in a tree of search.h, or adds a zeroed one. Returns NULL without memory. */
-struct roster *roster_open(void **tree, const struct roster_kind *kind, struct client_host *host,
-                           const char *channel_id);
+[[nodiscard]] struct roster *roster_open(void **tree, const struct roster_kind *kind,
+                                         struct client_host *host, const char *channel_id);
 /* After its last member has left. No callback follows. */
 void roster_close(struct roster *roster);
 /* Replaces `*presence`, which may be NULL, by one that shows a user. False: see `status`. */
-bool roster_show(const struct client_session *session, const char *channel_id, const char *user_id,
-                 struct dispatch_presence **presence, struct dispatch_status *status);
+[[nodiscard]] bool roster_show(const struct client_session *session, const char *channel_id,
+                               const char *user_id, struct dispatch_presence **presence,
+                               struct dispatch_status *status);
 
 /* Has `tell` announce the differences to who is present now, and then takes that list. Does nothing
  * while both lists have ROSTER_USERS_MAX. */

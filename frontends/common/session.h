@@ -81,8 +81,9 @@ struct dispatch_credential client_credential(const struct client_session *sessio
                                              const struct net_connection *net);
 /* Checks a credential, and makes its principal the session's. Returns true if `status` has the
  * result. Otherwise `logged_in` follows, unless the login is cancelled. */
-bool client_login(struct client_session *session, const struct dispatch_credential *credential,
-                  struct dispatch_status *status);
+[[nodiscard]] bool client_login(struct client_session *session,
+                                const struct dispatch_credential *credential,
+                                struct dispatch_status *status);
 void client_cancel_login(struct client_session *session);
 
 /* ---- unary calls: call.c ---- */
@@ -115,15 +116,17 @@ struct client_call {
     char address[CLIENT_ADDRESS_BYTES_MAX];
 };
 
+/* Returns a method's request with default values, on the heap. Its texts must be there too. */
+[[nodiscard, gnu::returns_nonnull]] void *client_new_request(enum dispatch_method_id method);
 /* Takes ownership of `request`, which may be NULL before client_call_parse(). The caller fills in
  * the rest of `dispatch`, and submits it. Returns NULL beyond limits.max_calls or limits.memory,
  * where only a probe has room. */
-struct client_call *client_call_create(struct client_session *session,
-                                       const struct client_call_kind *kind,
-                                       const struct dispatch_method *method,
-                                       ProtobufCMessage *request, bool is_probe);
+[[nodiscard]] struct client_call *client_call_create(struct client_session *session,
+                                                     const struct client_call_kind *kind,
+                                                     const struct dispatch_method *method,
+                                                     ProtobufCMessage *request, bool is_probe);
 /* Charges the caller `bytes` more until the call ends. False: it has no share left for them. */
-bool client_call_take(struct client_call *call, size_t bytes);
+[[nodiscard]] bool client_call_take(struct client_call *call, size_t bytes);
 /* The same, even beyond its share. */
 void client_call_take_over(struct client_call *call, size_t bytes);
 /* In `encode`: appends the response as JSON. */

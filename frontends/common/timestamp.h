@@ -9,6 +9,6 @@
 /* Clamps to the years 1970 to 9999. Returns `out`. */
 const char *timestamp_format(int64_t unix_ms, char out[TIMESTAMP_SIZE]);
 /* Accepts exactly that form. A time before 1970 is negative. */
-bool timestamp_parse(const char *text, int64_t *unix_ms);
+[[nodiscard]] bool timestamp_parse(const char *text, int64_t *unix_ms);
 
 #endif

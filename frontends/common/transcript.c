@@ -6,7 +6,6 @@
 
 #include <ctype.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -224,13 +223,8 @@ static void keep_buttons(struct transcript *transcript, const Raftogram__V1__Sto
     Raftogram__V1__StoredMessage holder = RAFTOGRAM__V1__STORED_MESSAGE__INIT;
     holder.buttons = edit->buttons;
     holder.n_buttons = edit->n_buttons;
-    uint8_t *packed = malloc(raftogram__v1__stored_message__get_packed_size(&holder));
-    if (packed != NULL) {
-        const size_t size = raftogram__v1__stored_message__pack(&holder, packed);
-        transcript->edit_buttons = raftogram__v1__stored_message__unpack(NULL, size, packed);
-    }
+    transcript->edit_buttons = (Raftogram__V1__StoredMessage *)client_copy_message(&holder.base);
     transcript->edit.failed |= transcript->edit_buttons == NULL;
-    free(packed);
 }
 
 /* They come in the order of the targets. Returns false if the next response may have more. */
