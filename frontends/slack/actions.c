@@ -10,15 +10,13 @@ static json_t *press_json(json_t *action, const json_t *message)
         return json_pack("{sO,s{s{}}}", "action", action, "state", "values");
     }
     struct blocks_error error;
-    json_t *values = NULL;
+    json_auto_t *values = NULL;
     if (blocks_check_values(message, NULL, &element, false, &values, &error) != 0) {
         return NULL;
     }
-    json_t *use = json_pack("{so,so,sI}", "action", blocks_action_json(&element, values), "state",
-                            blocks_state_json(message, values), "attachment_id",
-                            (json_int_t)element.attachment_id);
-    json_decref(values);
-    return use;
+    return json_pack("{so,so,sI}", "action", blocks_action_json(&element, values), "state",
+                     blocks_state_json(message, values), "attachment_id",
+                     (json_int_t)element.attachment_id);
 }
 
 json_t *slack_use_json(const Raftogram__V1__Interaction *interaction, const json_t *message,
@@ -28,12 +26,11 @@ json_t *slack_use_json(const Raftogram__V1__Interaction *interaction, const json
     if (interaction->content_case == RAFTOGRAM__V1__INTERACTION__CONTENT_DETAILS) {
         (void)blocks_parse(bytes_of_text(interaction->details), &use);
     }
-    if (use == NULL) {
-        json_t *action = slack_action_json(interaction, buttons, button_count);
-        use = press_json(action, message);
-        json_decref(action);
+    if (use != NULL) {
+        return use;
     }
-    return use;
+    json_auto_t *action = slack_action_json(interaction, buttons, button_count);
+    return press_json(action, message);
 }
 
 json_t *slack_container_json(const json_t *use)

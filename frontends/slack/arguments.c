@@ -75,14 +75,11 @@ json_t *slack_list(struct slack_call *call, const char *name)
 
 const char *slack_cursor(struct slack_call *call)
 {
-    struct buf position = {.max_bytes = CURSOR_BYTES_MAX};
-    const char *copy = NULL;
-    if (base64_parse(bytes_of_text(slack_text(call, "cursor")), BASE64_URL, &position) == 0 &&
-        bytes_is_utf8(buf_bytes(&position)) && strlen(buf_text(&position)) == position.size) {
-        copy = slack_copy(call, buf_bytes(&position));
-    }
-    buf_finish(&position);
-    return copy;
+    SCOPED(buf) position = {.max_bytes = CURSOR_BYTES_MAX};
+    const bool is_valid =
+        base64_parse(bytes_of_text(slack_text(call, "cursor")), BASE64_URL, &position) == 0 &&
+        bytes_is_utf8(buf_bytes(&position)) && strlen(buf_text(&position)) == position.size;
+    return is_valid ? slack_copy(call, buf_bytes(&position)) : NULL;
 }
 
 const char *slack_caller_id(const struct slack_call *call)

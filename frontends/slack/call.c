@@ -2,6 +2,7 @@
 #include "slack/call.h"
 
 #include "base/clock.h"
+#include "base/memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,6 +35,18 @@ static void on_exchanged(struct exchange *exchange)
     }
 }
 
+struct exchange *slack_then(struct slack_call *call, slack_step *next)
+{
+    call->next = next;
+    return &call->exchange;
+}
+
+struct exchange *slack_finally(struct slack_call *call, slack_step *next)
+{
+    call->may_fail = true;
+    return slack_then(call, next);
+}
+
 void slack_request(struct slack_call *call, enum dispatch_method_id method,
                    const ProtobufCMessage *message, slack_step *next)
 {
@@ -42,8 +55,7 @@ void slack_request(struct slack_call *call, enum dispatch_method_id method,
         slack_ok(call);
         return;
     }
-    call->next = next;
-    exchange_call(&call->exchange, method, message, NULL);
+    exchange_call(slack_then(call, next), method, message, NULL);
 }
 
 void slack_try(struct slack_call *call, enum dispatch_method_id method,
@@ -135,11 +147,7 @@ void *slack_state(struct slack_call *call, const struct slack_state_kind *kind)
             return state->data;
         }
     }
-    struct slack_state *state = calloc(1, sizeof(*state) + kind->size_bytes);
-    if (state == NULL) {
-        call->lacks_memory = true;
-        return NULL;
-    }
+    struct slack_state *state = memory_new(sizeof(*state) + kind->size_bytes);
     slack_charge(call, kind->size_bytes);
     state->kind = kind;
     state->next = call->states;
@@ -167,12 +175,11 @@ const char *slack_copy(struct slack_call *call, struct bytes text)
 struct slack_call *slack_open(struct slack_service *service, struct client_session *session,
                               slack_step *ended)
 {
-    struct slack_call *call = calloc(1, sizeof(*call));
-    if (call == NULL || !budget_take_for(session->host->memory, client_owner(session), BUDGET_CALL,
-                                         sizeof(*call))) {
-        free(call);
+    if (!budget_take_for(session->host->memory, client_owner(session), BUDGET_CALL,
+                         sizeof(struct slack_call))) {
         return NULL;
     }
+    struct slack_call *call = NEW(*call);
     call->service = service;
     call->session = session;
     call->ended = ended;

@@ -52,11 +52,9 @@ struct slack_call {
     bool lacks_memory;                 /* something is missing from the result */
     bool is_large;                     /* work on its arguments would hold the loop up */
 
-    /* To run a chain of lookups.h, set these two and start it on the exchange. */
     struct exchange exchange;
     slack_step *next;
-    bool
-        may_fail; /* `next` also follows a failure: exchange.response is NULL, and the status set */
+    bool may_fail; /* see slack_finally() */
 
     /* Private to call.c. */
     slack_step *ended;
@@ -74,13 +72,13 @@ struct slack_call {
 /* Opens a call that has no HTTP request, for a session that has logged in. `ended` runs once, just
  * before the call is freed. It may read `error`, `result` and the exchange's status. Returns NULL
  * without memory. */
-struct slack_call *slack_open(struct slack_service *service, struct client_session *session,
-                              slack_step *ended);
+[[nodiscard]] struct slack_call *slack_open(struct slack_service *service,
+                                            struct client_session *session, slack_step *ended);
 /* Opens a call that responds to the present request of `http`, and takes its body. It does not log
  * anybody in. Returns NULL without memory. */
-struct slack_call *slack_open_http(struct slack_service *service, struct client_session *session,
-                                   struct http1 *http, const char *base_url,
-                                   slack_responder *respond);
+[[nodiscard]] struct slack_call *slack_open_http(struct slack_service *service,
+                                                 struct client_session *session, struct http1 *http,
+                                                 const char *base_url, slack_responder *respond);
 /* For such a call: parses the query and the body into `arguments`. */
 void slack_read_arguments(struct slack_call *call, slack_step *next);
 
@@ -88,7 +86,7 @@ void slack_read_arguments(struct slack_call *call, slack_step *next);
 
 /* Takes ownership of an object. Its numbers and booleans become strings, as in a form. The members
  * that hold JSON in a form (request.h) are parsed. False: the call has failed, and is freed. */
-bool slack_set_arguments(struct slack_call *call, json_t *arguments);
+[[nodiscard]] bool slack_set_arguments(struct slack_call *call, json_t *arguments);
 /* True if the argument is there, even if it is empty. */
 bool slack_has(const struct slack_call *call, const char *name);
 /* Returns "" if it is absent, a list or an object. Valid until the call ends. */
@@ -103,12 +101,17 @@ json_t *slack_json(const struct slack_call *call, const char *name);
 json_t *slack_list(struct slack_call *call, const char *name);
 /* Returns the position that slack_put_cursor() has put into `cursor`; "" if there is none. NULL: it
  * is malformed, so fail with invalid_cursor. */
-const char *slack_cursor(struct slack_call *call);
+[[nodiscard]] const char *slack_cursor(struct slack_call *call);
 /* The caller's id as we have it. */
 const char *slack_caller_id(const struct slack_call *call);
 
 /* ---- steps: call.c ---- */
 
+/* Returns the exchange, on which a chain of lookups.h must then be started. `next` follows its
+ * success. If the chain fails, so does the call. */
+[[nodiscard]] struct exchange *slack_then(struct slack_call *call, slack_step *next);
+/* The same, but `next` also follows a failure: exchange.response is NULL, and the status is set. */
+[[nodiscard]] struct exchange *slack_finally(struct slack_call *call, slack_step *next);
 /* Calls a method as the caller. `next` finds the response in call->exchange.response. If the method
  * fails, so does the call. */
 void slack_request(struct slack_call *call, enum dispatch_method_id method,
@@ -122,16 +125,16 @@ void slack_work(struct slack_call *call, slack_step *work, slack_step *next);
 /* Runs `next` in the caller's next turn on the loop. The exchange keeps its responses. */
 void slack_yield(struct slack_call *call, slack_step *next);
 /* Counts a page. False: it is one too many, so the call has failed, and is freed. */
-bool slack_count_page(struct slack_call *call);
+[[nodiscard]] bool slack_count_page(struct slack_call *call);
 
 /* What a file keeps between its steps. Its address is the key, so define it as static. */
 struct slack_state_kind {
     size_t size_bytes;
     void (*finish)(void *state); /* when the call ends; may be NULL */
 };
-/* Returns the call's state of this kind, which begins zeroed. Only the first use can return NULL:
- * it has set lacks_memory, so end the call with slack_ok(). */
-void *slack_state(struct slack_call *call, const struct slack_state_kind *kind);
+/* Returns the call's state of this kind, which begins zeroed, and is small (memory.h). */
+[[gnu::returns_nonnull]] void *slack_state(struct slack_call *call,
+                                           const struct slack_state_kind *kind);
 /* Takes ownership of `value` until the call ends, and returns it. NULL sets lacks_memory. */
 json_t *slack_hold(struct slack_call *call, json_t *value);
 /* Returns a copy that lasts until the call ends; "" without memory. */
@@ -140,7 +143,7 @@ const char *slack_copy(struct slack_call *call, struct bytes text);
 void slack_charge(struct slack_call *call, size_t size_bytes);
 /* For a call without effects, before it turns a page into JSON of this size: dispatch has admitted
  * only the page. False: the caller's share has no room, and the call has ended. */
-bool slack_has_room(struct slack_call *call, size_t size_bytes);
+[[nodiscard]] bool slack_has_room(struct slack_call *call, size_t size_bytes);
 
 /* ---- the result: response.c ---- */
 

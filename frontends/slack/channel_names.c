@@ -62,10 +62,6 @@ static void ask(struct slack_call *call)
 void slack_end_with_names(struct slack_call *call, json_t *list)
 {
     struct naming *naming = slack_state(call, &kind);
-    if (naming == NULL) {
-        slack_ok(call);
-        return;
-    }
     naming->list = list;
     ask(call);
 }

@@ -15,16 +15,14 @@ static bool is_filled(const json_t *value)
 /* Slack retains whatever an update omits, but a text without blocks removes those. */
 static bool retain(json_t *arguments, const Raftogram__V1__StoredMessage *previous)
 {
-    json_t *retained = slack_given_json(previous, NULL);
+    json_auto_t *retained = slack_given_json(previous, NULL);
     const bool has_markdown = is_filled(json_object_get(arguments, "markdown_text"));
     if (has_markdown || is_filled(json_object_get(arguments, "text"))) {
         (void)json_object_del(retained, "blocks");
         (void)json_object_del(retained, "text");
         (void)json_object_del(retained, "mrkdwn");
     }
-    const bool is_done = json_object_update_missing(arguments, retained) == 0;
-    json_decref(retained);
-    return is_done;
+    return json_object_update_missing(arguments, retained) == 0;
 }
 
 static json_t *filled(const json_t *arguments, const char *name, json_type type)
@@ -76,25 +74,25 @@ static bool needs_layout(struct slack_content *content, const json_t *arguments)
            !returns_unchanged(content, text);
 }
 
-/* Takes ownership of `given`. */
+/* `given` is NULL without memory. */
 static int encode(struct slack_layout *layout, json_t *given)
 {
-    int rc = given != NULL ? blocks_restore_numbers(given) : ERR_NOMEM;
-    if (rc == 0) {
-        json_append_value(&layout->encoded, given);
-        (void)buf_text(&layout->encoded);
-        rc = buf_failed(&layout->encoded)              ? ERR_NOMEM
-             : layout->encoded.size > LAYOUT_BYTES_MAX ? ERR_FULL
-                                                       : 0;
+    const int rc = given != NULL ? blocks_restore_numbers(given) : ERR_NOMEM;
+    if (rc != 0) {
+        return rc;
     }
-    if (rc == 0) {
-        SCOPED(buf) stored = {};
-        const char *error;
-        layout->members = json_deep_copy(given);
-        rc = layout_encode(layout->members, &stored, &error);
+    json_append_value(&layout->encoded, given);
+    (void)buf_text(&layout->encoded);
+    if (buf_failed(&layout->encoded)) {
+        return ERR_NOMEM;
     }
-    json_decref(given);
-    return rc;
+    if (layout->encoded.size > LAYOUT_BYTES_MAX) {
+        return ERR_FULL;
+    }
+    SCOPED(buf) stored = {};
+    const char *error;
+    layout->members = json_deep_copy(given);
+    return layout_encode(layout->members, &stored, &error);
 }
 
 static const char *read_complete(struct slack_layout *layout, const json_t *arguments)
@@ -109,9 +107,10 @@ static const char *read_complete(struct slack_layout *layout, const json_t *argu
     json_t *alias = alias_of(arguments);
     int rc = 0;
     if (!layout->keeps_payload) {
-        rc = encode(layout, slack_merge(members_of(arguments), alias));
+        json_auto_t *given = slack_merge(members_of(arguments), alias);
+        rc = encode(layout, given);
     } else {
-        rc = json_object_size(alias) > 0 ? encode(layout, json_incref(alias)) : 0;
+        rc = json_object_size(alias) > 0 ? encode(layout, alias) : 0;
         json_decref(layout->members);
         layout->members =
             slack_merge(json_pack("{sO*}", "text", filled(arguments, "text", JSON_STRING)), alias);
@@ -139,11 +138,8 @@ const char *slack_layout_read(struct slack_layout *layout, json_t *arguments,
         !has_text && !is_filled(json_object_get(arguments, "blocks"))) {
         return "streaming_state_conflict"; /* only its first text could be retained */
     }
-    json_t *complete = json_copy(arguments);
-    const char *error =
-        retain(complete, previous) ? read_complete(layout, complete) : "internal_error";
-    json_decref(complete);
-    return error;
+    json_auto_t *complete = json_copy(arguments);
+    return retain(complete, previous) ? read_complete(layout, complete) : "internal_error";
 }
 
 void slack_layout_fill(struct slack_layout *layout, Raftogram__V1__SendMessageRequest *request)

@@ -121,15 +121,14 @@ static json_t *author_json(const struct slack_draft *draft)
 /* Programs replace the buttons of these blocks, and send the rest back. */
 static json_t *blocks_json(const Raftogram__V1__StoredMessage *version, json_t *text)
 {
-    json_t *blocks = json_string_length(text) == 0
-                         ? json_array()
-                         : json_pack("[{ss,ss,s{ss,sO,sb}}]", "type", "section", "block_id", "text",
-                                     "text", "type", "mrkdwn", "text", text, "verbatim", true);
-    if (!slack_append_button_blocks(blocks, version->buttons, version->n_buttons)) {
-        json_decref(blocks);
-        return NULL;
-    }
-    return json_pack("{so}", "blocks", blocks);
+    json_auto_t *blocks =
+        json_string_length(text) == 0
+            ? json_array()
+            : json_pack("[{ss,ss,s{ss,sO,sb}}]", "type", "section", "block_id", "text", "text",
+                        "type", "mrkdwn", "text", text, "verbatim", true);
+    return slack_append_button_blocks(blocks, version->buttons, version->n_buttons)
+               ? json_pack("{sO}", "blocks", blocks)
+               : NULL;
 }
 
 static json_t *text_json(const Raftogram__V1__StoredMessage *version, const json_t *channels)
@@ -144,7 +143,7 @@ static json_t *layout_json(const char *text)
 {
     static const char *const names[] = {"text",   "blocks",   "attachments", "metadata",
                                         "mrkdwn", "username", "icon_emoji"};
-    json_t *layout = NULL;
+    json_auto_t *layout = NULL;
     json_t *members =
         blocks_parse(bytes_of_text(text), &layout) != ERR_NOMEM ? json_object() : NULL;
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
@@ -153,7 +152,6 @@ static json_t *layout_json(const char *text)
             members = slack_merge(members, json_pack("{sO}", names[i], value));
         }
     }
-    json_decref(layout);
     return members;
 }
 
@@ -219,28 +217,26 @@ static json_t *version_json(const struct slack_draft *draft, const json_t *chann
 
 static json_t *files_json(const Raftogram__V1__StoredMessage *message, const char *base_url)
 {
-    json_t *files = json_array();
+    json_auto_t *files = json_array();
     for (size_t i = 0; i < message->n_files; i++) {
         if (json_array_append_new(files, slack_file_json(message->files[i], message, base_url)) !=
             0) {
-            json_decref(files);
             return NULL;
         }
     }
-    return json_pack("{so,sb}", "files", files, "upload", false);
+    return json_pack("{sO,sb}", "files", files, "upload", false);
 }
 
 static json_t *reactions_json(json_t *by_name)
 {
-    json_t *list = json_array();
+    json_auto_t *list = json_array();
     for (void *at = json_object_iter(by_name); at != NULL;
          at = json_object_iter_next(by_name, at)) {
         if (json_array_append(list, json_object_iter_value(at)) != 0) {
-            json_decref(list);
             return NULL;
         }
     }
-    return json_pack("{so}", "reactions", list);
+    return json_pack("{sO}", "reactions", list);
 }
 
 json_t *slack_message_json(const struct slack_draft *draft, const json_t *channels,

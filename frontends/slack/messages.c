@@ -2,6 +2,7 @@
  * cut the list short, so that the number of calls and the memory are bounded. */
 #include "slack/messages.h"
 
+#include "base/proto_builder.h"
 #include "base/unconst.h"
 #include "common/errand.h"
 #include "common/transcript.h"
@@ -289,10 +290,9 @@ static void note_channels(struct exchange *exchange, struct slack_draft *draft)
         return;
     }
     const struct plain_options options = {.append_channel = note_channel, .context = drafts};
-    struct buf tokens = {0};
+    SCOPED(buf) tokens = {};
     plain_append_tokens(text_of(draft), &options, &tokens);
     drafts->lacks_memory |= buf_failed(&tokens);
-    buf_finish(&tokens);
     drafts->channel_at = json_object_iter(drafts->channels);
 }
 
@@ -394,15 +394,14 @@ static void on_pins(struct exchange *exchange)
 
 static json_t *thread_json(const struct slack_draft *root, const Raftogram__V1__Thread *thread)
 {
-    json_t *users = json_array();
+    json_auto_t *users = json_array();
     for (size_t i = 0; i < thread->n_author_ids; i++) {
         if (json_array_append_new(users, json_string(slack_id('U', thread->author_ids[i]).text)) !=
             0) {
-            json_decref(users);
             return NULL;
         }
     }
-    return json_pack("{ss,sI,so,sI,ss,sb}", "thread_ts",
+    return json_pack("{ss,sI,sO,sI,ss,sb}", "thread_ts",
                      slack_ts_of(root->ts_offset, root->message).text, "reply_count",
                      (json_int_t)thread->reply_count, "reply_users", users, "reply_users_count",
                      (json_int_t)thread->n_author_ids, "latest_reply",
@@ -470,17 +469,13 @@ static void read_streams(struct exchange *exchange)
     const struct slack_messages *messages = exchange->owner;
     const struct slack_drafts *drafts = messages->drafts;
     const bool is_ascending = drafts->targets[0] < drafts->targets[drafts->count - 1];
-    Raftogram__V1__StreamCursor cursors[STREAMS_MAX];
-    Raftogram__V1__StreamCursor *list[STREAMS_MAX];
+    SCOPED(arena) arena = {};
     Raftogram__V1__ReadStreamsRequest read = RAFTOGRAM__V1__READ_STREAMS_REQUEST__INIT;
     read.channel_id = messages->channel->channel_id;
-    read.cursors = list;
     for (size_t i = 0; i < drafts->count && read.n_cursors < STREAMS_MAX; i++) {
         const struct slack_draft *draft = &drafts->items[is_ascending ? drafts->count - 1 - i : i];
         if (slack_is_streaming(draft)) {
-            list[read.n_cursors] = &cursors[read.n_cursors];
-            raftogram__v1__stream_cursor__init(list[read.n_cursors]);
-            list[read.n_cursors++]->sequence = draft->message->sequence;
+            PROTO_ADD(&arena, &read, cursors)->sequence = draft->message->sequence;
         }
     }
     if (read.n_cursors > 0 && messages->as_of == UINT64_MAX) {
@@ -495,7 +490,8 @@ static void read_streams(struct exchange *exchange)
 static void take_reaction(struct slack_drafts *drafts, struct slack_draft *draft,
                           const Raftogram__V1__StoredMessage *entry)
 {
-    json_t *name = slack_reaction_json((struct bytes){entry->payload.data, entry->payload.len});
+    json_auto_t *name =
+        slack_reaction_json((struct bytes){entry->payload.data, entry->payload.len});
     const char *key = name != NULL ? json_string_value(name) : "";
     draft->reactions = draft->reactions != NULL ? draft->reactions : json_object();
     if (json_object_get(draft->reactions, key) == NULL) {
@@ -508,7 +504,6 @@ static void take_reaction(struct slack_drafts *drafts, struct slack_draft *draft
         json_array_append_new(users, json_string(slack_id('U', entry->author_id).text)) != 0 ||
         json_object_set_new(reaction, "count", json_integer((json_int_t)json_array_size(users))) !=
             0;
-    json_decref(name);
     charge(drafts, REACTION_BYTES);
 }
 

@@ -83,16 +83,14 @@ json_t *slack_merge(json_t *object, json_t *more)
 
 json_t *slack_images_json(const char *const *names, const char *path, const char *base_url)
 {
-    json_t *url = json_pack("s+", base_url, path[0] != '\0' ? path + 1 : "push/icon-192.png");
-    json_t *images = json_object();
-    for (; images != NULL && *names != NULL; names++) {
+    json_auto_t *url = json_pack("s+", base_url, path[0] != '\0' ? path + 1 : "push/icon-192.png");
+    json_auto_t *images = json_object();
+    for (; *names != NULL; names++) {
         if (json_object_set(images, *names, url) != 0) {
-            json_decref(images);
-            images = NULL;
+            return NULL;
         }
     }
-    json_decref(url);
-    return images;
+    return json_incref(images);
 }
 
 /* As in Slack, only an uploaded picture has the two largest sizes. */

@@ -39,7 +39,7 @@ void slack_find_namesake(struct exchange *exchange, struct slack_place *place, c
 void slack_set_no_channel(struct dispatch_status *status);
 /* Follows lookup_users(), and starts no chain. Unlike our API, Slack's opens no direct channel with
  * a disabled user. False: the exchange's status says why not. */
-bool slack_may_open_direct(struct exchange *exchange);
+[[nodiscard]] bool slack_may_open_direct(struct exchange *exchange);
 
 /* These three follow one of those two. NOT_FOUND, TARGET_NOT_FOUND: also for a malformed ts, a
  * deleted message, and an entry that is no MESSAGE. */

@@ -170,8 +170,7 @@ static struct slack_problem read_form(struct bytes content_type, struct bytes te
 {
     struct slack_problem problem = NO_PROBLEM;
     struct form form;
-    SCOPED(buf) name = {};
-    SCOPED(buf) value = {};
+    SCOPED(buf) name = {}, value = {};
     struct bytes raw_name;
     struct bytes raw_value;
     open_form(&form, content_type, text);
@@ -199,22 +198,20 @@ static struct slack_problem read_form(struct bytes content_type, struct bytes te
 
 static struct slack_problem read_json(struct bytes text, json_t *out)
 {
-    struct slack_problem problem = NO_PROBLEM;
-    json_t *root = NULL;
+    json_auto_t *root = NULL;
     const int rc = json_parse_repaired(text, &root);
-    if (rc == ERR_NOMEM) {
-        problem = NO_MEMORY;
-    } else if (rc != 0) {
-        problem = (struct slack_problem){"invalid_json", "the body is not JSON in UTF-8"};
-    } else if (!json_is_object(root) && !json_is_null(root)) {
-        problem = (struct slack_problem){"json_not_object", "the body must be a JSON object"};
-    } else if (json_object_size(root) > SLACK_ARGUMENTS_MAX) {
-        problem = TOO_MANY;
-    } else if (json_is_object(root)) {
-        problem = json_object_update(out, root) == 0 ? NO_PROBLEM : NO_MEMORY;
+    if (rc != 0) {
+        return rc == ERR_NOMEM
+                   ? NO_MEMORY
+                   : (struct slack_problem){"invalid_json", "the body is not JSON in UTF-8"};
     }
-    json_decref(root);
-    return problem;
+    if (!json_is_object(root) && !json_is_null(root)) {
+        return (struct slack_problem){"json_not_object", "the body must be a JSON object"};
+    }
+    if (json_object_size(root) > SLACK_ARGUMENTS_MAX) {
+        return TOO_MANY;
+    }
+    return json_is_null(root) || json_object_update(out, root) == 0 ? NO_PROBLEM : NO_MEMORY;
 }
 
 static bool holds_json(const char *name)
@@ -256,17 +253,14 @@ struct slack_problem slack_request_normalize(json_t *arguments)
     void *next;
     json_object_foreach_safe(arguments, next, name, value)
     {
-        json_t *normal = normal_value(name, value);
+        json_auto_t *normal = normal_value(name, value);
         if (json_is_string(normal) &&
             strlen(json_string_value(normal)) != json_string_length(normal)) {
-            json_decref(normal);
             return (struct slack_problem){"invalid_arguments", "an argument has a NUL"};
         }
         if (json_is_null(normal)) {
             (void)json_object_del(arguments, name);
-        } else if (normal == value) {
-            json_decref(normal);
-        } else if (json_object_set_new_nocheck(arguments, name, normal) != 0) {
+        } else if (normal != value && json_object_set_nocheck(arguments, name, normal) != 0) {
             return NO_MEMORY;
         }
     }
@@ -310,7 +304,7 @@ static struct slack_problem read_body(const struct slack_request *request, json_
 
 json_t *slack_request_parse(const struct slack_request *request, struct slack_problem *problem)
 {
-    json_t *arguments = json_object();
+    json_auto_t *arguments = json_object();
     *problem =
         arguments != NULL ? read_form((struct bytes){0}, request->query, arguments) : NO_MEMORY;
     if (problem->error == NULL) {
@@ -320,11 +314,7 @@ json_t *slack_request_parse(const struct slack_request *request, struct slack_pr
         (void)json_object_del(arguments, "token");
         *problem = slack_request_normalize(arguments);
     }
-    if (problem->error != NULL) {
-        json_decref(arguments);
-        return NULL;
-    }
-    return arguments;
+    return problem->error == NULL ? json_incref(arguments) : NULL;
 }
 
 /* Counts the signs that begin a value, also percent-encoded: ",", ":", "[" and "{". */

@@ -91,17 +91,14 @@ static void on_interaction(struct slack_call *call)
         tell(call);
         return;
     }
-    call->next = on_pressed;
-    call->may_fail = true;
-    lookup_target(&call->exchange, response->interaction.channel_id,
+    lookup_target(slack_finally(call, on_pressed), response->interaction.channel_id,
                   response->interaction.sequence);
 }
 
 static void send_privately(struct slack_call *call)
 {
     const struct response *response = slack_state(call, &response_kind);
-    call->next = on_interaction;
-    lookup_target(&call->exchange, response->interaction.direct_channel_id,
+    lookup_target(slack_then(call, on_interaction), response->interaction.direct_channel_id,
                   response->interaction.direct_sequence);
 }
 
@@ -170,9 +167,8 @@ static void find_thread(struct slack_call *call)
         fall_back(call);
         return;
     }
-    call->next = on_thread;
-    call->may_fail = true;
-    slack_find_root(&call->exchange, &response->place, slack_text(call, "thread_ts"));
+    slack_find_root(slack_finally(call, on_thread), &response->place,
+                    slack_text(call, "thread_ts"));
 }
 
 static void send_new(struct slack_call *call)
@@ -184,13 +180,10 @@ static void send_new(struct slack_call *call)
     } else if (!has_thread && response->interaction.sequence != 0) {
         send_in_channel(call, 0);
     } else if (!has_thread) {
-        call->next = on_command;
-        lookup_target(&call->exchange, response->interaction.direct_channel_id,
+        lookup_target(slack_then(call, on_command), response->interaction.direct_channel_id,
                       response->interaction.direct_sequence);
     } else {
-        call->next = find_thread;
-        call->may_fail = true;
-        slack_find_channel(&call->exchange, &response->place,
+        slack_find_channel(slack_finally(call, find_thread), &response->place,
                            slack_id('C', shown_in(&response->interaction)).text);
     }
 }
@@ -258,10 +251,6 @@ static void start(struct slack_call *call)
 void slack_respond(struct slack_call *call, const struct ticket_response *interaction)
 {
     struct response *response = slack_state(call, &response_kind);
-    if (response == NULL) {
-        slack_ok(call);
-        return;
-    }
     response->interaction = *interaction;
     (void)snprintf(response->client_message_id, sizeof(response->client_message_id),
                    SLACK_ACK_ID_PREFIX "%s-%" PRIu64, interaction->direct_channel_id,
@@ -314,8 +303,7 @@ static void on_arguments(struct slack_call *call)
         slack_fail(call, "no_text", NULL);
         return;
     }
-    call->next = count_use;
-    lookup_channel(&call->exchange, response->interaction.direct_channel_id);
+    lookup_channel(slack_then(call, count_use), response->interaction.direct_channel_id);
 }
 
 static void on_redeemed(struct slack_tickets *tickets)
@@ -337,10 +325,6 @@ static void on_redeemed(struct slack_tickets *tickets)
 void slack_respond_to_url(struct slack_call *call, const char *ticket)
 {
     struct response *response = slack_state(call, &response_kind);
-    if (response == NULL) {
-        slack_ok(call);
-        return;
-    }
     response->call = call;
     response->tickets.done = on_redeemed;
     slack_tickets_redeem(&response->tickets, call->session, TICKET_RESPONSE, bytes_of_text(ticket));

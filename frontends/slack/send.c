@@ -2,6 +2,7 @@
 
 #include "base/errors.h"
 #include "base/hex.h"
+#include "base/proto_builder.h"
 #include "base/random.h"
 #include "base/unconst.h"
 #include "services/blocks/blocks.h"
@@ -149,7 +150,7 @@ static void read_content(struct slack_call *call)
 {
     struct sending *sending = slack_state(call, &sending_kind);
     const struct slack_send *send = &sending->send;
-    ProtobufCMessage *found = NULL;
+    SCOPED_PROTO ProtobufCMessage *found = NULL;
     int rc = 0;
     if (sending->keeps_layout && send->retains) {
         rc = blocks_read_own(call->session->host->dispatch, &call->session->caller,
@@ -164,7 +165,6 @@ static void read_content(struct slack_call *call)
     } else {
         sending->error = "internal_error";
     }
-    protobuf_c_message_free_unpacked(found, NULL);
     if (send->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE && send->file_count == 0) {
         slack_images_find(json_object_get(sending->layout.members, "blocks"), &sending->images);
         slack_images_find(json_object_get(sending->layout.members, "attachments"),
@@ -244,10 +244,6 @@ static void on_content(struct slack_call *call)
 void slack_send(struct slack_call *call, const struct slack_send *send, slack_step *next)
 {
     struct sending *sending = slack_state(call, &sending_kind);
-    if (sending == NULL) {
-        slack_ok(call);
-        return;
-    }
     sending->send = *send;
     sending->next = next;
     if ((sending->is_read && !send->retains) || send->kind == RAFTOGRAM__V1__MESSAGE_KIND__DELETE) {

@@ -43,9 +43,6 @@ static const struct slack_state_kind served_kind = {.size_bytes = sizeof(struct 
 
 static void respond_to_request(struct slack_call *call)
 {
-    if (call->http == NULL) {
-        return;
-    }
     struct served *served = slack_state(call, &served_kind);
     drop_body(served);
     if (call->is_abandoned) {
@@ -82,13 +79,10 @@ struct slack_call *slack_open_http(struct slack_service *service, struct client_
                                    slack_responder *respond)
 {
     struct slack_call *call = slack_open(service, session, respond_to_request);
-    struct served *served = call != NULL ? slack_state(call, &served_kind) : NULL;
-    if (served == NULL) {
-        if (call != NULL) {
-            slack_end(call);
-        }
+    if (call == NULL) {
         return NULL;
     }
+    struct served *served = slack_state(call, &served_kind);
     const struct http_head *head = &http->filter.head;
     call->http = http;
     /* A limit refuses a request at its first step. Later ones wait, since it may have had effects.

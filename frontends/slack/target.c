@@ -20,27 +20,21 @@ static const struct slack_state_kind target_kind = {sizeof(struct target), finis
 struct slack_place *slack_target(struct slack_call *call)
 {
     struct target *target = slack_state(call, &target_kind);
-    return target != NULL ? &target->place : NULL;
+    return &target->place;
 }
 
 static void on_channel(struct slack_call *call)
 {
     struct target *target = slack_state(call, &target_kind);
-    call->next = target->next;
-    slack_find_message(&call->exchange, &target->place, target->ts);
+    slack_find_message(slack_then(call, target->next), &target->place, target->ts);
 }
 
 void slack_find_target(struct slack_call *call, const char *ts_name, slack_step *next)
 {
     struct target *target = slack_state(call, &target_kind);
-    if (target == NULL) {
-        slack_ok(call);
-        return;
-    }
     target->ts = slack_text(call, ts_name);
     target->next = next;
-    call->next = on_channel;
-    slack_find_channel(&call->exchange, &target->place, slack_text(call, "channel"));
+    slack_find_channel(slack_then(call, on_channel), &target->place, slack_text(call, "channel"));
 }
 
 void slack_find_item(struct slack_call *call, slack_step *next)

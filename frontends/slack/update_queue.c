@@ -62,10 +62,6 @@ static uint64_t key_of(struct slack_call *call)
 void slack_queue_update(struct slack_call *call, slack_step *next)
 {
     struct update *update = slack_state(call, &update_kind);
-    if (update == NULL) {
-        slack_ok(call);
-        return;
-    }
     *update = (struct update){
         .key = key_of(call), .call = call, .next = next, .resumed = {.run = resume}};
     pthread_mutex_lock(&lock);

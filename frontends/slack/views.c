@@ -24,7 +24,7 @@ static json_t *content_json(const json_t *root, const json_t *values)
 
 json_t *slack_view_json(const Raftogram__V1__View *view, const json_t *values)
 {
-    json_t *root = NULL;
+    json_auto_t *root = NULL;
     if (blocks_parse(bytes_of_text(view->content), &root) != 0) {
         return NULL;
     }
@@ -35,9 +35,7 @@ json_t *slack_view_json(const Raftogram__V1__View *view, const json_t *values)
         "previous_view_id", view->previous_view_id[0] != '\0' ? view->previous_view_id : NULL,
         "app_id", slack_id('A', view->bot_id).text, "app_installed_team_id", SLACK_TEAM_ID,
         "bot_id", slack_id('B', view->bot_id).text);
-    json = slack_merge(json, content_json(root, values));
-    json_decref(root);
-    return json;
+    return slack_merge(json, content_json(root, values));
 }
 
 /* The time only keeps it unique after a restore, for apps that use it as a key. */

@@ -14,7 +14,7 @@ json_t *slack_view_json(const Raftogram__V1__View *view, const json_t *values);
 /* A trigger_id names the interaction's message, which only the app and the person can read. */
 json_t *slack_trigger_json(const char *direct_id, const Raftogram__V1__StoredMessage *entry);
 /* `out` gets a view of `text`. False: it is malformed. */
-bool slack_read_trigger(const char *text, Raftogram__V1__InteractionResponse *out);
+[[nodiscard]] bool slack_read_trigger(const char *text, Raftogram__V1__InteractionResponse *out);
 
 /* ---- methods/views.c ---- */
 

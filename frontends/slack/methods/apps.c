@@ -1,6 +1,7 @@
 /* apps.connections.open, which returns the URL of a socket (socket/socket.h). */
 #include "base/isolation.h"
 #include "slack/call.h"
+#include "slack/objects.h"
 #include "slack/tickets.h"
 
 struct opening {
@@ -20,9 +21,7 @@ static void on_signed(struct slack_tickets *tickets)
                                   .expires_ms = tickets->signer.now_ms + TICKET_SOCKET_MS};
     struct buf url = {0};
     slack_ticket_append_url(&tickets->signer, &ticket, call->base_url, &url);
-    slack_put_text(call, call->result, "url", buf_text(&url));
-    call->lacks_memory |= buf_failed(&url);
-    buf_finish(&url);
+    (void)slack_put(call, call->result, "url", slack_take_string(&url));
     slack_ok(call);
 }
 
@@ -39,10 +38,6 @@ static void sign(struct slack_call *call)
         return;
     }
     struct opening *opening = slack_state(call, &kind);
-    if (opening == NULL) {
-        slack_ok(call);
-        return;
-    }
     opening->call = call;
     opening->tickets.done = on_signed;
     slack_tickets_sign(&opening->tickets, call->session);

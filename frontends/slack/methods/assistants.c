@@ -1,4 +1,5 @@
 /* The status, title and prompts of a thread, under both of Slack's names. */
+#include "base/proto_builder.h"
 #include "base/unconst.h"
 #include "raftogram/v1/apps.pb-c.h"
 #include "slack/target.h"
@@ -7,26 +8,20 @@
 
 struct setting {
     Raftogram__V1__SetAssistantThreadRequest request;
-    Raftogram__V1__AssistantStatus status;
-    char *loading[ITEMS_MAX];
-    Raftogram__V1__SuggestedPrompts suggested;
-    Raftogram__V1__SuggestedPrompt prompts[ITEMS_MAX];
-    Raftogram__V1__SuggestedPrompt *prompt_list[ITEMS_MAX];
+    struct arena arena;
 };
 
-static const struct slack_state_kind setting_kind = {.size_bytes = sizeof(struct setting)};
+static void finish(void *state)
+{
+    arena_finish(&((struct setting *)state)->arena);
+}
 
-/* NULL: the call has ended. */
+static const struct slack_state_kind setting_kind = {sizeof(struct setting), finish};
+
 static struct setting *begin(struct slack_call *call)
 {
     struct setting *setting = slack_state(call, &setting_kind);
-    if (setting == NULL || slack_target(call) == NULL) {
-        slack_ok(call);
-        return NULL;
-    }
     raftogram__v1__set_assistant_thread_request__init(&setting->request);
-    raftogram__v1__assistant_status__init(&setting->status);
-    raftogram__v1__suggested_prompts__init(&setting->suggested);
     return setting;
 }
 
@@ -44,14 +39,13 @@ static void on_channel(struct slack_call *call)
         on_thread(call);
         return;
     }
-    call->next = on_thread;
-    slack_find_root(&call->exchange, slack_target(call), slack_text(call, "thread_ts"));
+    slack_find_root(slack_then(call, on_thread), slack_target(call), slack_text(call, "thread_ts"));
 }
 
 static void submit(struct slack_call *call)
 {
-    call->next = on_channel;
-    slack_find_channel(&call->exchange, slack_target(call), slack_text(call, "channel_id"));
+    slack_find_channel(slack_then(call, on_channel), slack_target(call),
+                       slack_text(call, "channel_id"));
 }
 
 static char *text_of(const json_t *value)
@@ -62,16 +56,12 @@ static char *text_of(const json_t *value)
 static void set_status(struct slack_call *call)
 {
     struct setting *setting = begin(call);
-    if (setting == NULL) {
-        return;
-    }
     const json_t *loading = slack_json(call, "loading_messages");
-    setting->request.status = &setting->status;
-    setting->status.text = unconst(slack_text(call, "status"));
-    setting->status.loading_messages = setting->loading;
+    Raftogram__V1__AssistantStatus *status = PROTO_SET(&setting->arena, &setting->request, status);
+    status->text = unconst(slack_text(call, "status"));
     for (size_t i = 0; i < json_array_size(loading) && i < ITEMS_MAX; i++) {
-        setting->loading[setting->status.n_loading_messages++] =
-            text_of(json_array_get(loading, i));
+        PROTO_ADD_VALUE(&setting->arena, status, loading_messages,
+                        text_of(json_array_get(loading, i)));
     }
     submit(call);
 }
@@ -83,14 +73,10 @@ static void set_session_status(struct slack_call *call)
                                            {"active", ""},
                                            {"closed", ""}};
     struct setting *setting = begin(call);
-    if (setting == NULL) {
-        return;
-    }
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
         if (strcmp(slack_text(call, "status"), words[i][0]) == 0) {
             setting->request.title = unconst(slack_text(call, "title"));
-            setting->request.status = &setting->status;
-            setting->status.text = unconst(words[i][1]);
+            PROTO_SET(&setting->arena, &setting->request, status)->text = unconst(words[i][1]);
             submit(call);
             return;
         }
@@ -100,11 +86,8 @@ static void set_session_status(struct slack_call *call)
 
 static void set_title(struct slack_call *call)
 {
-    struct setting *setting = begin(call);
-    if (setting != NULL) {
-        setting->request.title = unconst(slack_text(call, "title"));
-        submit(call);
-    }
+    begin(call)->request.title = unconst(slack_text(call, "title"));
+    submit(call);
 }
 
 static void set_prompts(struct slack_call *call)
@@ -115,18 +98,13 @@ static void set_prompts(struct slack_call *call)
         return;
     }
     struct setting *setting = begin(call);
-    if (setting == NULL) {
-        return;
-    }
-    setting->request.suggested = &setting->suggested;
-    setting->suggested.title = unconst(slack_text(call, "title"));
-    setting->suggested.prompts = setting->prompt_list;
+    Raftogram__V1__SuggestedPrompts *suggested =
+        PROTO_SET(&setting->arena, &setting->request, suggested);
+    suggested->title = unconst(slack_text(call, "title"));
     for (size_t i = 0; i < json_array_size(prompts) && i < ITEMS_MAX; i++) {
-        Raftogram__V1__SuggestedPrompt *prompt = &setting->prompts[i];
-        raftogram__v1__suggested_prompt__init(prompt);
+        Raftogram__V1__SuggestedPrompt *prompt = PROTO_ADD(&setting->arena, suggested, prompts);
         prompt->title = text_of(json_object_get(json_array_get(prompts, i), "title"));
         prompt->message = text_of(json_object_get(json_array_get(prompts, i), "message"));
-        setting->prompt_list[setting->suggested.n_prompts++] = prompt;
     }
     submit(call);
 }

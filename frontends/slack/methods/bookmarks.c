@@ -73,16 +73,14 @@ static void on_channel(struct slack_call *call)
 static void add(struct slack_call *call)
 {
     const struct bytes link = bytes_of_text(slack_text(call, "link"));
-    if (slack_target(call) == NULL || slack_state(call, &bookmark_kind) == NULL) {
-        slack_ok(call);
-    } else if (link.size > FIELD_BYTES_MAX || !(bytes_has_prefix(link, bytes_of_text("https://")) ||
-                                                bytes_has_prefix(link, bytes_of_text("http://")))) {
+    if (link.size > FIELD_BYTES_MAX || !(bytes_has_prefix(link, bytes_of_text("https://")) ||
+                                         bytes_has_prefix(link, bytes_of_text("http://")))) {
         slack_fail(call, "invalid_link", "link must be an HTTP address of at most 3000 bytes");
     } else if (strlen(slack_text(call, "title")) > FIELD_BYTES_MAX) {
         slack_fail(call, "invalid_arguments", "title has at most 3000 bytes");
     } else {
-        call->next = on_channel;
-        slack_find_channel(&call->exchange, slack_target(call), slack_text(call, "channel_id"));
+        slack_find_channel(slack_then(call, on_channel), slack_target(call),
+                           slack_text(call, "channel_id"));
     }
 }
 

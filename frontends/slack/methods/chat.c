@@ -24,16 +24,6 @@ static struct post *post_of(struct slack_call *call)
     return slack_state(call, &post_kind);
 }
 
-/* False: the call has ended. */
-static bool begin(struct slack_call *call)
-{
-    if (post_of(call) == NULL || slack_target(call) == NULL) {
-        slack_ok(call);
-        return false;
-    }
-    return true;
-}
-
 /* A bot that may send but not read gets a ts without a time, which names the whole sequence. */
 static bool is_timeless(const char *ts)
 {
@@ -78,9 +68,7 @@ static void date_sent(struct slack_call *call, slack_step *next)
     struct post *post = post_of(call);
     post->sequence = sent->sequence;
     post->dated = next;
-    call->next = on_read_back;
-    call->may_fail = true;
-    slack_find_ts(&call->exchange, slack_sent_channel_id(call), post->sequence);
+    slack_find_ts(slack_finally(call, on_read_back), slack_sent_channel_id(call), post->sequence);
 }
 
 static void put_channel(struct slack_call *call)
@@ -197,8 +185,7 @@ static void on_root(struct slack_call *call)
         send_post(call);
         return;
     }
-    call->next = on_root_dated;
-    slack_find_ts(&call->exchange, place->channel->channel_id, place->sequence);
+    slack_find_ts(slack_then(call, on_root_dated), place->channel->channel_id, place->sequence);
 }
 
 static void on_destination(struct slack_call *call)
@@ -208,15 +195,13 @@ static void on_destination(struct slack_call *call)
         send_post(call);
         return;
     }
-    call->next = on_root;
-    call->may_fail = true;
-    slack_find_root(&call->exchange, slack_target(call), thread_ts);
+    slack_find_root(slack_finally(call, on_root), slack_target(call), thread_ts);
 }
 
 static void find_destination(struct slack_call *call)
 {
-    call->next = on_destination;
-    slack_find_destination(&call->exchange, slack_target(call), slack_text(call, "channel"));
+    slack_find_destination(slack_then(call, on_destination), slack_target(call),
+                           slack_text(call, "channel"));
 }
 
 static bool read_channel_id(struct slack_call *call)
@@ -230,9 +215,6 @@ static void post_message(struct slack_call *call)
 {
     const char *thread_ts = slack_text(call, "thread_ts");
     struct slack_moment moment;
-    if (!begin(call)) {
-        return;
-    }
     if (thread_ts[0] != '\0' && !slack_read_ts(thread_ts, &moment)) {
         slack_fail(call, "invalid_thread_ts", NULL);
     } else if (thread_ts[0] == '\0' && read_channel_id(call)) {
@@ -288,9 +270,7 @@ static void tell(struct slack_call *call)
         tell_in(call, 0);
         return;
     }
-    call->next = on_ephemeral_root;
-    call->may_fail = true;
-    slack_find_root(&call->exchange, slack_target(call), thread_ts);
+    slack_find_root(slack_finally(call, on_ephemeral_root), slack_target(call), thread_ts);
 }
 
 static bool is_addressee(const struct lookup_member *search,
@@ -318,8 +298,7 @@ static void on_ephemeral_channel(struct slack_call *call)
         slack_fail_status(call);
     } else if (channel != NULL && channel->is_private) {
         post_of(call)->member.matches = is_addressee;
-        call->next = on_member;
-        lookup_member(&call->exchange, channel->channel_id, &post_of(call)->member);
+        lookup_member(slack_then(call, on_member), channel->channel_id, &post_of(call)->member);
     } else {
         tell(call);
     }
@@ -327,16 +306,12 @@ static void on_ephemeral_channel(struct slack_call *call)
 
 static void post_ephemeral(struct slack_call *call)
 {
-    if (!begin(call)) {
-        return;
-    }
     if (!slack_read_user(bytes_of_text(slack_text(call, "user")), post_of(call)->user_id)) {
         slack_fail(call, "user_not_found", NULL);
         return;
     }
-    call->next = on_ephemeral_channel;
-    call->may_fail = true;
-    slack_find_channel(&call->exchange, slack_target(call), slack_text(call, "channel"));
+    slack_find_channel(slack_finally(call, on_ephemeral_channel), slack_target(call),
+                       slack_text(call, "channel"));
 }
 
 /* ---- chat.update and chat.delete ---- */
@@ -350,20 +325,16 @@ static void on_timeless(struct slack_call *call)
 
 static void find_timeless(struct slack_call *call)
 {
-    call->next = on_timeless;
-    call->may_fail = true;
-    slack_find_message(&call->exchange, slack_target(call), slack_text(call, "ts"));
+    slack_find_message(slack_finally(call, on_timeless), slack_target(call),
+                       slack_text(call, "ts"));
 }
 
 static void find_changed(struct slack_call *call, slack_step *next)
 {
-    if (!begin(call)) {
-        return;
-    }
     if (is_timeless(slack_text(call, "ts"))) {
         post_of(call)->found = next;
-        call->next = find_timeless;
-        slack_find_destination(&call->exchange, slack_target(call), slack_text(call, "channel"));
+        slack_find_destination(slack_then(call, find_timeless), slack_target(call),
+                               slack_text(call, "channel"));
     } else {
         slack_find_target(call, "ts", next);
     }
@@ -427,8 +398,7 @@ static void on_updated(struct slack_call *call)
         date_sent(call, end_update);
     } else if (client_has_reason(&call->exchange.status, "MESSAGE_CHANGED") &&
                ++post_of(call)->conflict_count < CONFLICTS_MAX) {
-        call->next = send_edit;
-        slack_find_ts(&call->exchange, place->channel->channel_id, place->sequence);
+        slack_find_ts(slack_then(call, send_edit), place->channel->channel_id, place->sequence);
     } else {
         slack_fail_status(call);
     }

@@ -51,12 +51,7 @@ static const Raftogram__V1__Channel *channel_of(struct slack_call *call)
 static void find_named(struct slack_call *call, const char *name, slack_step *next)
 {
     struct conversation *state = slack_state(call, &kind);
-    if (state == NULL) {
-        slack_ok(call);
-        return;
-    }
-    call->next = next;
-    slack_find_channel(&call->exchange, &state->place, name);
+    slack_find_channel(slack_then(call, next), &state->place, name);
 }
 
 static void on_joined(struct slack_call *call)
@@ -80,9 +75,7 @@ static void read_joined(struct slack_call *call)
 static void find(struct slack_call *call, slack_step *then)
 {
     struct conversation *state = slack_state(call, &kind);
-    if (state != NULL) {
-        state->then = then;
-    }
+    state->then = then;
     find_named(call, slack_text(call, "channel"), read_joined);
 }
 
@@ -221,9 +214,7 @@ static void start_open(struct slack_call *call)
         find(call, resume);
     } else if (read_users(call, DIRECT_USERS_MAX, "users_list_not_supplied")) {
         struct conversation *state = slack_state(call, &kind);
-        call->next = open_direct;
-        call->may_fail = true;
-        lookup_users(&call->exchange, state->user_ids, state->user_count);
+        lookup_users(slack_finally(call, open_direct), state->user_ids, state->user_count);
     }
 }
 
@@ -319,13 +310,7 @@ static void find_namesake(struct slack_call *call, slack_step *next)
         return;
     }
     struct conversation *state = slack_state(call, &kind);
-    if (state == NULL) {
-        slack_ok(call);
-        return;
-    }
-    call->next = next;
-    call->may_fail = true;
-    slack_find_namesake(&call->exchange, &state->namesake, slack_text(call, "name"));
+    slack_find_namesake(slack_finally(call, next), &state->namesake, slack_text(call, "name"));
 }
 
 static void start_create(struct slack_call *call)
@@ -496,10 +481,9 @@ static void start_invite(struct slack_call *call)
 static void read_topic(struct slack_call *call)
 {
     struct slack_content *topic = &((struct conversation *)slack_state(call, &kind))->topic;
-    json_t *message = json_pack("{sO}", "text", json_object_get(call->arguments, "topic"));
+    json_auto_t *message = json_pack("{sO}", "text", json_object_get(call->arguments, "topic"));
     (void)slack_content_read(topic, message);
     topic->lacks_memory |= message == NULL;
-    json_decref(message);
 }
 
 static void on_topic(struct slack_call *call)

@@ -51,20 +51,14 @@ static void on_signed(struct slack_tickets *tickets)
     hex_write(upload->file_id, sizeof(upload->file_id), id);
     files->ticket.expires_ms = tickets->signer.now_ms + TICKET_UPLOAD_MS;
     slack_ticket_append_url(&tickets->signer, &files->ticket, call->base_url, &url);
-    slack_put_text(call, call->result, "upload_url", buf_text(&url));
+    (void)slack_put(call, call->result, "upload_url", slack_take_string(&url));
     slack_put_text(call, call->result, "file_id", slack_id('F', id).text);
-    call->lacks_memory |= buf_failed(&url);
-    buf_finish(&url);
     slack_ok(call);
 }
 
 static void get_upload_url(struct slack_call *call)
 {
     struct files *files = slack_state(call, &files_kind);
-    if (files == NULL) {
-        slack_ok(call);
-        return;
-    }
     struct ticket_upload *upload = &files->ticket.upload;
     const char *name = slack_text(call, "filename");
     const struct dispatch_upload_head head = {.name = bytes_of_text(name),
@@ -180,8 +174,7 @@ static void find_thread(struct slack_call *call)
     if (slack_text(call, "thread_ts")[0] == '\0') {
         share(call);
     } else {
-        call->next = share;
-        slack_find_root(&call->exchange, &files->place, slack_text(call, "thread_ts"));
+        slack_find_root(slack_then(call, share), &files->place, slack_text(call, "thread_ts"));
     }
 }
 
@@ -198,8 +191,7 @@ static void find_channel(struct slack_call *call)
     } else if (channel[0] == '\0') {
         slack_ok(call);
     } else {
-        call->next = find_thread;
-        slack_find_destination(&call->exchange, &files->place, channel);
+        slack_find_destination(slack_then(call, find_thread), &files->place, channel);
     }
 }
 
@@ -224,10 +216,6 @@ static void complete_upload(struct slack_call *call)
 {
     struct files *files = slack_state(call, &files_kind);
     const json_t *list = slack_json(call, "files");
-    if (files == NULL) {
-        slack_ok(call);
-        return;
-    }
     files->count = json_array_size(list);
     for (size_t i = 0; i < files->count && i < FILES_MAX; i++) {
         const char *id = json_string_value(json_object_get(json_array_get(list, i), "id"));

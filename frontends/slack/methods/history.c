@@ -95,9 +95,8 @@ static void describe(struct slack_call *call)
     history->messages.base_url = call->base_url;
     history->messages.channel = history->place.channel;
     history->messages.as_of = UINT64_MAX;
-    call->next = end_page;
-    slack_describe_messages(&call->exchange, &history->messages, history->place.ts_offset,
-                            history->entries, history->count);
+    slack_describe_messages(slack_then(call, end_page), &history->messages,
+                            history->place.ts_offset, history->entries, history->count);
 }
 
 static void add(struct slack_call *call, struct history *history,
@@ -292,8 +291,8 @@ static void begin(struct slack_call *call)
     if (history->root == 0) {
         (history->cursor < history->place.channel->last_sequence ? read_channel : describe)(call);
     } else if (is_first_page) {
-        call->next = on_root_entry;
-        lookup_target(&call->exchange, history->place.channel->channel_id, history->root);
+        lookup_target(slack_then(call, on_root_entry), history->place.channel->channel_id,
+                      history->root);
     } else {
         read_thread(call);
     }
@@ -312,8 +311,7 @@ static void find_bound(struct slack_call *call, const char *name, const char *er
         history->place.sequence = absent;
         next(call);
     } else {
-        call->next = next;
-        slack_find_bound(&call->exchange, &history->place, moment, includes_equal);
+        slack_find_bound(slack_then(call, next), &history->place, moment, includes_equal);
     }
 }
 
@@ -371,8 +369,7 @@ static void on_root(struct slack_call *call)
 static void find_root(struct slack_call *call)
 {
     struct history *history = slack_state(call, &kind);
-    call->next = on_root;
-    slack_find_root(&call->exchange, &history->place, slack_text(call, "ts"));
+    slack_find_root(slack_then(call, on_root), &history->place, slack_text(call, "ts"));
 }
 
 static void start(struct slack_call *call, uint64_t default_limit, slack_step *next)
@@ -381,17 +378,14 @@ static void start(struct slack_call *call, uint64_t default_limit, slack_step *n
     const char *cursor = slack_cursor(call);
     const bool is_forward = cursor != NULL && cursor[0] == FORWARD_MARK[0];
     cursor = is_forward ? cursor + 1 : cursor;
-    if (history == NULL) {
-        slack_ok(call);
-    } else if (cursor == NULL || cursor[strspn(cursor, "0123456789")] != '\0' || cursor[0] == '0' ||
-               strlen(cursor) > CURSOR_DIGITS_MAX) {
+    if (cursor == NULL || cursor[strspn(cursor, "0123456789")] != '\0' || cursor[0] == '0' ||
+        strlen(cursor) > CURSOR_DIGITS_MAX) {
         slack_fail(call, "invalid_cursor", NULL);
     } else {
         history->is_forward = is_forward;
         history->cursor = strtoull(cursor, NULL, 10);
         history->limit = slack_number(call, "limit", default_limit, SLACK_MESSAGES_MAX);
-        call->next = next;
-        slack_find_channel(&call->exchange, &history->place, slack_text(call, "channel"));
+        slack_find_channel(slack_then(call, next), &history->place, slack_text(call, "channel"));
     }
 }
 

@@ -21,8 +21,7 @@ static const char *found_team_name(const struct slack_call *call)
 static void get_user(struct slack_call *call, const char *user_id, slack_step *next)
 {
     char *ids[] = {unconst(user_id)};
-    call->next = next;
-    lookup_users(&call->exchange, ids, 1);
+    lookup_users(slack_then(call, next), ids, 1);
 }
 
 static const Raftogram__V1__User *found_user(const struct slack_call *call)

@@ -137,9 +137,7 @@ static void start(struct slack_call *call, bool is_joined_only, const char *user
 {
     struct listing *listing = slack_state(call, &kind);
     const char *cursor = slack_cursor(call);
-    if (listing == NULL) {
-        slack_ok(call);
-    } else if (cursor == NULL || strlen(cursor) >= sizeof(listing->after)) {
+    if (cursor == NULL || strlen(cursor) >= sizeof(listing->after)) {
         slack_fail(call, "invalid_cursor", NULL);
     } else if (!read_types(call, listing)) {
         slack_fail(call, "invalid_types", NULL);

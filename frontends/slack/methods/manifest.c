@@ -39,9 +39,8 @@ static void on_read(struct slack_call *call)
 static void validate(struct slack_call *call)
 {
     const size_t size = strnlen(slack_text(call, "manifest"), MANIFEST_BYTES_MAX);
-    if (slack_state(call, &validation_kind) == NULL) {
-        slack_ok(call);
-    } else if (slack_has_room(call, size * TREE_BYTES_PER_BYTE)) {
+    (void)slack_state(call, &validation_kind); /* slack_work() may not create it */
+    if (slack_has_room(call, size * TREE_BYTES_PER_BYTE)) {
         slack_work(call, read_manifest, on_read);
     }
 }

@@ -105,14 +105,12 @@ static void read_entries(struct slack_call *call)
     if (listing->pin_count == 0 || call->lacks_memory) {
         end_list(call);
     } else if (count < listing->pin_count && listing->size_bytes <= LISTED_BYTES_MAX) {
-        call->next = on_entry;
-        lookup_before(&call->exchange, place->channel->channel_id,
+        lookup_before(slack_then(call, on_entry), place->channel->channel_id,
                       listing->pins[count].sequence + 1, 1, NULL);
     } else if (slack_has_room(call, count * SLACK_OBJECT_BYTES + 4 * listing->size_bytes)) {
         listing->messages = (struct slack_messages){
             .base_url = call->base_url, .channel = place->channel, .as_of = UINT64_MAX};
-        call->next = end_list;
-        slack_describe_messages(&call->exchange, &listing->messages, place->ts_offset,
+        slack_describe_messages(slack_then(call, end_list), &listing->messages, place->ts_offset,
                                 listing->entries, count);
     }
 }
@@ -156,12 +154,8 @@ static void on_channel(struct slack_call *call)
 
 static void start_list(struct slack_call *call)
 {
-    if (slack_target(call) == NULL || slack_state(call, &listing_kind) == NULL) {
-        slack_ok(call);
-        return;
-    }
-    call->next = on_channel;
-    slack_find_channel(&call->exchange, slack_target(call), slack_text(call, "channel"));
+    slack_find_channel(slack_then(call, on_channel), slack_target(call),
+                       slack_text(call, "channel"));
 }
 
 const struct slack_method slack_pins_methods[] = {

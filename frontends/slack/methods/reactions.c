@@ -53,10 +53,6 @@ static void find_custom(struct slack_call *call, slack_step *next)
 {
     struct reacting *reacting = slack_state(call, &reacting_kind);
     const char *given = slack_text(call, "name");
-    if (reacting == NULL) {
-        slack_ok(call);
-        return;
-    }
     if (strlen(given) > NAME_BYTES_MAX || markup_find_emoji(bytes_of_text(given)).size > 0) {
         next(call);
         return;
@@ -99,9 +95,8 @@ static void on_added(struct slack_call *call)
         slack_ok(call);
         return;
     }
-    call->next = on_first_found;
-    lookup_before(&call->exchange, slack_target(call)->channel->channel_id, sent->sequence + 1, 1,
-                  NULL);
+    lookup_before(slack_then(call, on_first_found), slack_target(call)->channel->channel_id,
+                  sent->sequence + 1, 1, NULL);
 }
 
 static void send_reaction(struct slack_call *call)
@@ -225,16 +220,11 @@ static void describe(struct slack_call *call)
 {
     const struct slack_place *place = slack_target(call);
     struct reacting *reacting = slack_state(call, &reacting_kind);
-    if (reacting == NULL) {
-        slack_ok(call);
-        return;
-    }
     reacting->messages.base_url = call->base_url;
     reacting->messages.channel = place->channel;
     reacting->messages.as_of = UINT64_MAX;
-    call->next = on_described;
-    slack_describe_messages(&call->exchange, &reacting->messages, place->ts_offset, &place->message,
-                            1);
+    slack_describe_messages(slack_then(call, on_described), &reacting->messages, place->ts_offset,
+                            &place->message, 1);
 }
 
 static void get(struct slack_call *call)

@@ -66,8 +66,7 @@ static void on_destination(struct slack_call *call)
     if (thread_ts[0] == '\0') {
         submit(call);
     } else {
-        call->next = submit;
-        slack_find_root(&call->exchange, slack_target(call), thread_ts);
+        slack_find_root(slack_then(call, submit), slack_target(call), thread_ts);
     }
 }
 
@@ -81,11 +80,9 @@ static void schedule(struct slack_call *call)
         slack_fail(call, "time_in_past", NULL);
     } else if (second > now_s + AHEAD_S_MAX) {
         slack_fail(call, "time_too_far", "post_at is a Unix time in seconds, within a year");
-    } else if (slack_target(call) == NULL) {
-        slack_ok(call);
     } else {
-        call->next = on_destination;
-        slack_find_destination(&call->exchange, slack_target(call), slack_text(call, "channel"));
+        slack_find_destination(slack_then(call, on_destination), slack_target(call),
+                               slack_text(call, "channel"));
     }
 }
 
@@ -112,14 +109,11 @@ static const struct slack_state_kind listing_kind = {sizeof(struct listing), fin
 
 static json_t *text_json(const Raftogram__V1__SendMessageRequest *message)
 {
-    json_t *layout = NULL;
+    json_auto_t *layout = NULL;
     struct json_error error;
-    if (json_parse(bytes_of_text(message->layout), &layout, &error) == 0) {
-        json_t *given = json_incref(json_object_get(layout, "text"));
-        json_decref(layout);
-        if (given != NULL) {
-            return given;
-        }
+    if (json_parse(bytes_of_text(message->layout), &layout, &error) == 0 &&
+        json_object_get(layout, "text") != NULL) {
+        return json_incref(json_object_get(layout, "text"));
     }
     Raftogram__V1__StoredMessage entry = RAFTOGRAM__V1__STORED_MESSAGE__INIT;
     struct buf text = {0};
@@ -178,9 +172,8 @@ static void name_channels(struct slack_call *call)
         if (listing->place.channel == NULL || strcmp(listing->place.channel->channel_id, id) != 0) {
             slack_place_finish(&listing->place);
             listing->place = (struct slack_place){0};
-            call->next = on_channel;
-            call->may_fail = true;
-            slack_find_channel(&call->exchange, &listing->place, slack_id('C', id).text);
+            slack_find_channel(slack_finally(call, on_channel), &listing->place,
+                               slack_id('C', id).text);
             return;
         }
         put_channel_id(call, listing);
@@ -241,13 +234,11 @@ static void read_page(struct slack_call *call)
 
 static void list(struct slack_call *call)
 {
-    if (slack_target(call) == NULL || slack_state(call, &listing_kind) == NULL) {
-        slack_ok(call);
-    } else if (slack_text(call, "channel")[0] == '\0') {
+    if (slack_text(call, "channel")[0] == '\0') {
         read_page(call);
     } else {
-        call->next = read_page;
-        slack_find_channel(&call->exchange, slack_target(call), slack_text(call, "channel"));
+        slack_find_channel(slack_then(call, read_page), slack_target(call),
+                           slack_text(call, "channel"));
     }
 }
 

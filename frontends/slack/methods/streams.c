@@ -39,7 +39,6 @@ static struct piece *piece_of(struct slack_call *call)
 
 /* ---- arguments ---- */
 
-/* Takes ownership of `value`. */
 static bool write_json(json_t *value, struct buf *out)
 {
     const bool is_valid = blocks_restore_numbers(value) == 0;
@@ -47,7 +46,6 @@ static bool write_json(json_t *value, struct buf *out)
         json_append_value(out, value);
     }
     out->failed |= value == NULL;
-    json_decref(value);
     return is_valid;
 }
 
@@ -61,7 +59,7 @@ static void read_piece(struct slack_call *call)
 {
     struct piece *piece = piece_of(call);
     const json_t *chunks = given(call, "chunks");
-    json_t *others = json_array();
+    json_auto_t *others = json_array();
     buf_append_text(&piece->text, slack_text(call, "markdown_text"));
     for (size_t i = 0; i < json_array_size(chunks); i++) {
         json_t *chunk = json_array_get(chunks, i);
@@ -81,20 +79,19 @@ static void read_first_piece(struct slack_call *call)
 {
     struct piece *piece = piece_of(call);
     read_piece(call);
-    json_t *arguments = json_pack("{ss}", "markdown_text", buf_text(&piece->text));
+    json_auto_t *arguments = json_pack("{ss}", "markdown_text", buf_text(&piece->text));
     if (slack_content_read(&piece->first, arguments) != NULL) {
         buf_append_text(&piece->first.text, "…");
     }
-    json_decref(arguments);
 }
 
 static void read_last_piece(struct slack_call *call)
 {
     struct piece *piece = piece_of(call);
     read_piece(call);
-    if (!write_json(json_pack("{sO*,sO*}", "blocks", given(call, "blocks"), "metadata",
-                              given(call, "metadata")),
-                    &piece->layout)) {
+    json_auto_t *layout = json_pack("{sO*,sO*}", "blocks", given(call, "blocks"), "metadata",
+                                    given(call, "metadata"));
+    if (!write_json(layout, &piece->layout)) {
         piece->error = "blocks or metadata is nested too deeply";
     }
 }
@@ -119,10 +116,6 @@ static void on_read(struct slack_call *call)
 
 static void begin(struct slack_call *call, slack_step *read, slack_step *next)
 {
-    if (piece_of(call) == NULL || slack_target(call) == NULL) {
-        slack_ok(call);
-        return;
-    }
     piece_of(call)->next = next;
     slack_work(call, read, on_read);
 }
@@ -167,9 +160,7 @@ static void on_dated(struct slack_call *call)
 
 static void on_restated(struct slack_call *call)
 {
-    call->next = on_dated;
-    call->may_fail = true;
-    slack_find_ts(&call->exchange, slack_target(call)->channel->channel_id,
+    slack_find_ts(slack_finally(call, on_dated), slack_target(call)->channel->channel_id,
                   piece_of(call)->sequence);
 }
 
@@ -201,14 +192,13 @@ static void on_destination(struct slack_call *call)
         on_root(call);
         return;
     }
-    call->next = on_root;
-    slack_find_root(&call->exchange, slack_target(call), slack_text(call, "thread_ts"));
+    slack_find_root(slack_then(call, on_root), slack_target(call), slack_text(call, "thread_ts"));
 }
 
 static void find_destination(struct slack_call *call)
 {
-    call->next = on_destination;
-    slack_find_destination(&call->exchange, slack_target(call), slack_text(call, "channel"));
+    slack_find_destination(slack_then(call, on_destination), slack_target(call),
+                           slack_text(call, "channel"));
 }
 
 static void start_stream(struct slack_call *call)
@@ -253,9 +243,8 @@ static void on_stopped(struct slack_call *call)
     struct slack_messages *described = &piece_of(call)->described;
     *described = (struct slack_messages){
         .base_url = call->base_url, .channel = place->channel, .as_of = stopped->sequence};
-    call->next = on_described;
-    call->may_fail = true;
-    slack_describe_messages(&call->exchange, described, place->ts_offset, &place->message, 1);
+    slack_describe_messages(slack_finally(call, on_described), described, place->ts_offset,
+                            &place->message, 1);
 }
 
 static void on_ending(struct slack_call *call)

@@ -83,7 +83,6 @@ static void on_page(struct slack_call *call)
 
 static void list_groups(struct slack_call *call)
 {
-    (void)slack_state(call, &listed_bytes_kind); /* without it, no request is made */
     (void)slack_put(call, call->result, "usergroups", json_array());
     read_groups(call, "", PAGE_GROUPS_WITH_USERS, on_page);
 }

@@ -61,7 +61,7 @@ static void describe(struct slack_call *call)
 {
     const Raftogram__V1__GetUsersResponse *found = call->exchange.response;
     struct description *description = slack_state(call, &description_kind);
-    json_t *offsets = json_object();
+    json_auto_t *offsets = json_object();
     description->users = json_array();
     for (size_t i = 0; i < found->n_users; i++) {
         json_t *user =
@@ -71,7 +71,6 @@ static void describe(struct slack_call *call)
         }
         (void)json_array_append_new(description->users, user);
     }
-    json_decref(offsets);
 }
 
 static void on_users(struct slack_call *call)
@@ -89,10 +88,6 @@ static void on_users(struct slack_call *call)
 static void get_users(struct slack_call *call, char **ids, size_t count, slack_step *next)
 {
     struct description *description = slack_state(call, &description_kind);
-    if (description == NULL) {
-        slack_ok(call);
-        return;
-    }
     Raftogram__V1__GetUsersRequest get = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
     get.user_ids = ids;
     get.n_user_ids = count;

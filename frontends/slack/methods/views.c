@@ -33,15 +33,10 @@ static void finish(void *state)
 
 static const struct slack_state_kind setting_kind = {sizeof(struct setting), finish};
 
-/* NULL: the call has ended. */
 static struct setting *begin(struct slack_call *call,
                              Raftogram__V1__SetViewRequest__Operation operation)
 {
     struct setting *setting = slack_state(call, &setting_kind);
-    if (setting == NULL) {
-        slack_ok(call);
-        return NULL;
-    }
     raftogram__v1__set_view_request__init(&setting->request);
     slack_new_message_id(setting->request_id);
     setting->request.operation = operation;
@@ -120,9 +115,6 @@ static void open_or_push(struct slack_call *call)
 {
     struct setting *setting = begin(
         call, strcmp(call->method->name, "views.open") == 0 ? OPERATION(OPEN) : OPERATION(PUSH));
-    if (setting == NULL) {
-        return;
-    }
     setting->request.trigger = &setting->trigger;
     setting->request.keeps_submission = true;
     if (slack_read_trigger(slack_text(call, "trigger_id"), &setting->trigger)) {
@@ -135,9 +127,6 @@ static void open_or_push(struct slack_call *call)
 static void publish(struct slack_call *call)
 {
     struct setting *setting = begin(call, OPERATION(PUBLISH));
-    if (setting == NULL) {
-        return;
-    }
     setting->request.user_id = setting->user_id;
     if (slack_read_user(bytes_of_text(slack_text(call, "user_id")), setting->user_id)) {
         set_view(call);
@@ -154,9 +143,6 @@ static void on_found(struct slack_call *call)
         return;
     }
     struct setting *setting = begin(call, OPERATION(UPDATE));
-    if (setting == NULL) {
-        return;
-    }
     setting->request.view_id = found->views[0]->view_id;
     if (!found->views[0]->is_submitted) {
         set_view(call);
@@ -196,14 +182,12 @@ void slack_respond_to_submission(struct slack_call *call, const struct ticket_re
             continue;
         }
         struct setting *setting = begin(call, actions[i].operation);
-        if (setting != NULL) {
-            raftogram__v1__interaction_response__init(&setting->trigger);
-            setting->trigger.channel_id =
-                unconst(slack_copy(call, bytes_of_text(interaction->direct_channel_id)));
-            setting->trigger.sequence = interaction->direct_sequence;
-            setting->request.trigger = &setting->trigger;
-            set_view(call);
-        }
+        raftogram__v1__interaction_response__init(&setting->trigger);
+        setting->trigger.channel_id =
+            unconst(slack_copy(call, bytes_of_text(interaction->direct_channel_id)));
+        setting->trigger.sequence = interaction->direct_sequence;
+        setting->request.trigger = &setting->trigger;
+        set_view(call);
         return;
     }
     slack_fail(call, "invalid_response_action", NULL);

@@ -1,6 +1,7 @@
 /* Acknowledgements, and the answers in their payloads. */
 #include "base/log.h"
 #include "base/log_limit.h"
+#include "base/memory.h"
 #include "common/jsonrpc.h"
 #include "slack/respond.h"
 #include "slack/socket/socket_internal.h"
@@ -55,15 +56,13 @@ void acks_expect(struct socket *socket, const struct slack_batch *batch)
     if (socket->interaction_count == SOCKET_OPEN_INTERACTIONS_MAX) {
         forget(socket, LIST_ENTRY(list_pop_front(&socket->interactions), struct interaction, link));
     }
-    struct interaction *interaction = malloc(sizeof(*interaction));
-    if (interaction != NULL) {
-        interaction->key = batch->events[0].key;
-        interaction->sent_ns = net_now_ns(socket->session.loop);
-        interaction->traits = envelope_traits_of(&batch->events[0]);
-        envelope_describe_interaction(batch, &interaction->response);
-        list_push_back(&socket->interactions, &interaction->link);
-        socket->interaction_count++;
-    }
+    struct interaction *interaction = NEW(*interaction);
+    interaction->key = batch->events[0].key;
+    interaction->sent_ns = net_now_ns(socket->session.loop);
+    interaction->traits = envelope_traits_of(&batch->events[0]);
+    envelope_describe_interaction(batch, &interaction->response);
+    list_push_back(&socket->interactions, &interaction->link);
+    socket->interaction_count++;
 }
 
 /* ---- answers ---- */
@@ -124,14 +123,13 @@ static bool answer(struct socket *socket, const struct interaction *interaction,
 /* The program has acted, so an interaction is acknowledged even if its answer cannot be sent. */
 void acks_take(struct socket *socket, struct bytes text)
 {
-    json_t *ack = NULL;
+    json_auto_t *ack = NULL;
     struct slack_event_key key;
     const char *id = json_parse_repaired(text, &ack) == 0
                          ? json_string_value(json_object_get(ack, "envelope_id"))
                          : NULL;
     if (id == NULL || !envelope_read_id(id, &key)) {
         complain(socket, "not a JSON object with the envelope_id of an event");
-        json_decref(ack);
         return;
     }
     json_t *payload = json_object_get(ack, "payload");
@@ -147,5 +145,4 @@ void acks_take(struct socket *socket, struct bytes text)
     }
     slack_stream_acknowledge(socket->stream, &key);
     forget(socket, interaction);
-    json_decref(ack);
 }

@@ -310,7 +310,7 @@ static json_t *press_json(const struct socket *socket, const struct slack_batch 
     const Raftogram__V1__Interaction *press = event->entry->interaction;
     const bool is_ephemeral = is_on_private_answer(event);
     const struct slack_id channel = slack_channel_id(batch->origin);
-    json_t *use = slack_use_json(press, message, batch->buttons, batch->button_count);
+    json_auto_t *use = slack_use_json(press, message, batch->buttons, batch->button_count);
     json_t *state = json_incref(json_object_get(use, "state"));
     json_t *action = slack_merge(
         json_incref(json_object_get(use, "action")),
@@ -326,7 +326,6 @@ static json_t *press_json(const struct socket *socket, const struct slack_batch 
             container, json_pack("{s:s}", "thread_ts",
                                  slack_ts(0, 0, event->target->about_thread_sequence).text));
     }
-    json_decref(use);
     json_t *json = json_pack("{s:s, s:{s:s, s:o}, s:o, s:O*, s:o, s:[o]}", "type", "block_actions",
                              "channel", "id", channel.text, "name",
                              slack_name_json(origin_name(batch)), "container", container, "message",

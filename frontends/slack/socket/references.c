@@ -36,25 +36,22 @@ static int add_url(void *context, const struct blocks_element *element)
     if (channel_id == NULL || json_array_size(urls->list) == RESPONSE_URLS_MAX) {
         return 0;
     }
-    json_t *action = blocks_action_json(element, urls->values);
+    json_auto_t *action = blocks_action_json(element, urls->values);
     json_t *chosen = json_object_get(action, "selected_channel");
     json_t *item = json_pack(
         "{ss,ss,sO,so}", "block_id", element->block_id, "action_id", element->action_id,
         "channel_id", chosen != NULL ? chosen : json_object_get(action, "selected_conversation"),
         "response_url", envelope_url_json(urls->socket, urls->socket->delivery.batch, channel_id));
-    json_decref(action);
     return json_array_append_new(urls->list, item);
 }
 
 static json_t *submission_json(const struct socket *socket, const json_t *view,
                                const json_t *values)
 {
-    struct urls urls = {socket, values, json_array()};
-    json_t *json = blocks_walk(view, add_url, &urls) == 0
-                       ? json_pack("{ss,sO}", "type", "view_submission", "response_urls", urls.list)
-                       : NULL;
-    json_decref(urls.list);
-    return json;
+    json_auto_t *list = json_array();
+    return blocks_walk(view, add_url, &(struct urls){socket, values, list}) == 0
+               ? json_pack("{ss,sO}", "type", "view_submission", "response_urls", list)
+               : NULL;
 }
 
 static json_t *element_json(const struct slack_batch *batch, const json_t *view,
@@ -94,8 +91,8 @@ static void describe_view(struct errand *errand)
     struct socket *socket = CONTAINER_OF(errand, struct socket, delivery.errand);
     struct delivery *delivery = &socket->delivery;
     const Raftogram__V1__ReadInteractionResponse *found = delivery->exchange.response;
-    json_t *values = NULL;
-    json_t *details = NULL;
+    json_auto_t *values = NULL;
+    json_auto_t *details = NULL;
     if (blocks_parse(bytes_of_text(found->values), &values) == 0 &&
         blocks_parse(bytes_of_text(delivery->batch->events[0].entry->interaction->details),
                      &details) == 0) {
@@ -104,8 +101,6 @@ static void describe_view(struct errand *errand)
         delivery->messages.list =
             json_pack("[o]", slack_merge(use, json_pack("{so}", "view", view)));
     }
-    json_decref(details);
-    json_decref(values);
 }
 
 static void on_errand_done(struct errand *errand)
