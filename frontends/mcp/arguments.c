@@ -1,6 +1,7 @@
 /* The tools' arguments: their schemas, their check, and the request that is made of them. */
 #include "call.h"
 
+#include "base/proto_builder.h"
 #include "common/timestamp.h"
 
 #include <stdio.h>
@@ -322,7 +323,7 @@ bool mcp_read_time(struct mcp_call *call, const char *name, int64_t *unix_ms)
 
 void mcp_forward(struct mcp_call *call, enum dispatch_method_id method, mcp_step *next)
 {
-    ProtobufCMessage *request;
+    SCOPED_PROTO ProtobufCMessage *request = NULL;
     if (call->lacks_memory ||
         json_decode_value(dispatch_method(method)->input, call->arguments, &request, NULL) != 0) {
         call->lacks_memory = true; /* the arguments have been checked */
@@ -331,5 +332,4 @@ void mcp_forward(struct mcp_call *call, enum dispatch_method_id method, mcp_step
     }
     call->next = next;
     exchange_call(&call->exchange, method, request, NULL);
-    protobuf_c_message_free_unpacked(request, NULL);
 }

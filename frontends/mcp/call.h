@@ -78,11 +78,11 @@ struct mcp_call {
 
 /* arguments.c. The check removes empty arguments. If it fails, the exchange's status says why. */
 json_t *mcp_describe_tool(struct mcp_call *call, const struct mcp_tool *tool);
-bool mcp_check_arguments(struct mcp_call *call);
+[[nodiscard]] bool mcp_check_arguments(struct mcp_call *call);
 const char *mcp_caller_id(const struct mcp_call *call);
 /* Reads an argument that is a day, or a day and a time, in UTC. If it is absent, `unix_ms` stays.
  * False: it is malformed, and the exchange's status says so. */
-bool mcp_read_time(struct mcp_call *call, const char *name, int64_t *unix_ms);
+[[nodiscard]] bool mcp_read_time(struct mcp_call *call, const char *name, int64_t *unix_ms);
 /* Calls a method with the arguments as its request. `next` runs if it succeeds. */
 void mcp_forward(struct mcp_call *call, enum dispatch_method_id method, mcp_step *next);
 
@@ -103,7 +103,7 @@ void mcp_add_details(struct mcp_call *call, mcp_step *then);
 /* images.c */
 #define MCP_IMAGE_BYTES_MAX (3584u << 10) /* in base64, just under the 5 MB that models take */
 /* Takes the memory for showing an image. False: there is none. */
-bool mcp_charge_image(struct mcp_call *call, size_t size_bytes);
+[[nodiscard]] bool mcp_charge_image(struct mcp_call *call, size_t size_bytes);
 void mcp_show_image(struct mcp_call *call, const char *content_type, struct bytes data);
 /* Replaces call->image by a preview of the file, if one can be made, and ends the call. */
 void mcp_end_with_preview(struct mcp_call *call);
@@ -119,7 +119,7 @@ mcp_step mcp_read_new_messages, mcp_read_oldest_unread;
 uint64_t mcp_number(const json_t *object, const char *name, uint64_t absent);
 bool mcp_has(const json_t *object, const char *name);
 /* Counts a page. False: it is one too many, and the exchange's status has `message`. */
-bool mcp_count_page(struct mcp_call *call, const char *message);
+[[nodiscard]] bool mcp_count_page(struct mcp_call *call, const char *message);
 /* Takes from the node's memory budget until the call ends. */
 void mcp_charge(struct mcp_call *call, size_t size_bytes);
 /* The rest sets lacks_memory if anything is NULL, so that only mcp_end() has to check. mcp_put()

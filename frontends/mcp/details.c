@@ -2,9 +2,8 @@
  * summary of its thread and its pin. It takes the result's channels one after the other. */
 #include "call.h"
 
+#include "base/memory.h"
 #include "base/unconst.h"
-
-#include <stdlib.h>
 
 #define QUOTE_BYTES_MAX 256
 #define RELATED_PAGES_MAX 20 /* for one call, besides the first of each further channel */
@@ -318,12 +317,7 @@ void mcp_add_details(struct mcp_call *call, mcp_step *then)
         return;
     }
     call->then = then;
-    call->details = calloc(1, sizeof(*call->details));
-    if (call->details == NULL) {
-        call->lacks_memory = true;
-        then(call);
-        return;
-    }
+    call->details = NEW(*call->details);
     mcp_charge(call, sizeof(*call->details));
     take_next_channel(call);
 }

@@ -3,6 +3,7 @@
 #include "call.h"
 
 #include "base/image.h"
+#include "base/memory.h"
 #include "common/download.h"
 
 #include <stdlib.h>
@@ -165,16 +166,13 @@ void mcp_read_file(struct mcp_call *call)
         .encode = encode, .read = on_read, .failed = on_failed, .closed = on_closed};
     enum { CHARACTER_BYTES_MAX = 4 };
     struct client_session *session = call->exchange.session;
-    struct file_read *self = malloc(sizeof(*self));
-    if (self != NULL) {
-        *self = (struct file_read){
-            .download = {.events = &events, .port = session->host->port, .loop = session->loop},
-            .call = call,
-            .offset = mcp_number(call->arguments, "offset", 0),
-        };
-    }
-    if (self == NULL || download_open(&self->download, session->host->dispatch, &session->caller,
-                                      jsonrpc_text(call->arguments, "fileId")) != 0) {
+    struct file_read *self = NEW(*self);
+    self->download =
+        (struct download){.events = &events, .port = session->host->port, .loop = session->loop};
+    self->call = call;
+    self->offset = mcp_number(call->arguments, "offset", 0);
+    if (download_open(&self->download, session->host->dispatch, &session->caller,
+                      jsonrpc_text(call->arguments, "fileId")) != 0) {
         free(self);
         call->lacks_memory = true;
         mcp_end(call);

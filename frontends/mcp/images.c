@@ -4,6 +4,7 @@
 
 #include "base/base64.h"
 #include "base/hex.h"
+#include "base/memory.h"
 #include "common/download.h"
 #include "services/previews/previews.h"
 
@@ -188,16 +189,13 @@ void mcp_end_with_preview(struct mcp_call *call)
     static const struct download_events events = {
         .encode = encode, .read = on_read, .failed = on_failed, .closed = on_closed};
     struct client_session *session = call->exchange.session;
-    struct mcp_preview *self = malloc(sizeof(*self));
-    if (self != NULL) {
-        *self = (struct mcp_preview){
-            .download = {.events = &events, .port = session->host->port, .loop = session->loop},
-            .task.run = on_task,
-            .call = call,
-        };
-    }
-    if (self == NULL || download_open(&self->download, session->host->dispatch, &session->caller,
-                                      jsonrpc_text(call->arguments, "fileId")) != 0) {
+    struct mcp_preview *self = NEW(*self);
+    self->download =
+        (struct download){.events = &events, .port = session->host->port, .loop = session->loop};
+    self->task.run = on_task;
+    self->call = call;
+    if (download_open(&self->download, session->host->dispatch, &session->caller,
+                      jsonrpc_text(call->arguments, "fileId")) != 0) {
         free(self);
         call->lacks_memory = true;
         mcp_end(call);

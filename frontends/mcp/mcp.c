@@ -3,9 +3,9 @@
 
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/memory.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 #define PATIENCE_NS (DISPATCH_DEADLINE_MAX_MS * NS_PER_MS) /* of each call to dispatch */
 #define LATE_NS (MCP_WAIT_MS_MAX * NS_PER_MS + 2 * PATIENCE_NS)
@@ -143,12 +143,11 @@ static void on_late(struct http1_responder *responder)
 int mcp_serve(struct mcp_service *service, struct client_session *session, struct http1 *http,
               mcp_responder *respond)
 {
-    struct mcp_call *call = calloc(1, sizeof(*call));
-    if (call == NULL || !budget_take_for(session->host->memory, client_owner(session), BUDGET_CALL,
-                                         sizeof(*call))) {
-        free(call);
+    if (!budget_take_for(session->host->memory, client_owner(session), BUDGET_CALL,
+                         sizeof(struct mcp_call))) {
         return ERR_NOMEM;
     }
+    struct mcp_call *call = NEW(*call);
     call->service = service;
     call->http = http;
     call->respond = respond;

@@ -15,7 +15,7 @@ static const char *author_of(const json_t *item)
 static void on_users(struct mcp_call *call)
 {
     const Raftogram__V1__GetUsersResponse *found = call->exchange.response;
-    json_t *names = json_object();
+    json_auto_t *names = json_object();
     mcp_show_flag(call, call->result, "lacksDetails", found == NULL);
     for (size_t j = 0; found != NULL && j < found->n_users; j++) {
         const Raftogram__V1__User *user = found->users[j];
@@ -34,7 +34,6 @@ static void on_users(struct mcp_call *call)
     if (json_object_size(names) > 0) {
         mcp_put(call, call->result, "names", json_incref(names));
     }
-    json_decref(names);
     mcp_end(call);
 }
 

@@ -51,8 +51,7 @@ static bool has_header(struct bytes headers, const char *name, const char *expec
         buf_append_text(&encoded, "?=");
         expected = buf_text(&encoded);
     }
-    bool is_equal = is_there && is(value, expected);
-    return is_equal && !http_head_next_value(&headers, name, &value);
+    return is_there && is(value, expected) && !http_head_next_value(&headers, name, &value);
 }
 
 static int refuse(struct request *request, int http_status, int code, const char *message)

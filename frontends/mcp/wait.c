@@ -3,6 +3,7 @@
 #include "call.h"
 
 #include "base/clock.h"
+#include "base/proto_builder.h"
 
 /* on_closed() follows. */
 void mcp_stop_waiting(struct mcp_call *call)
@@ -68,7 +69,7 @@ static bool take_rows(struct mcp_call *call, const struct dispatch_rows *rows)
 static bool take_changes(struct mcp_call *call, struct bytes encoded)
 {
     json_t *direct = json_object_get(call->result, "directChannels");
-    Raftogram__V1__WatchChannelsResponse *page =
+    SCOPED_PROTO Raftogram__V1__WatchChannelsResponse *page =
         raftogram__v1__watch_channels_response__unpack(NULL, encoded.size, encoded.data);
     if (page == NULL) {
         call->lacks_memory = true;
@@ -93,7 +94,6 @@ static bool take_changes(struct mcp_call *call, struct bytes encoded)
         start_timer(call);
     }
     call->has_news = page->inbox_unread > 0;
-    raftogram__v1__watch_channels_response__free_unpacked(page, NULL);
     return call->is_listed && (call->has_news || json_array_size(direct) > 0);
 }
 
