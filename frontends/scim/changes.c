@@ -167,21 +167,23 @@ static bool set_addresses(struct draft *draft, const struct scim_attribute *firs
 static bool set_selected_address(struct draft *draft, const struct scim_path *path,
                                  const struct scim_attribute *row, json_t *value)
 {
-    json_t *selector = scim_parse_filter(&scim_users, path->name, path->selector, draft->error);
+    json_auto_t *selector =
+        scim_parse_filter(&scim_users, path->name, path->selector, draft->error);
+    if (selector == NULL) {
+        return false;
+    }
     json_t *type = json_object_get(selector, "emailType");
     const json_t *email = json_object_get(selector, "email");
     const bool is_ours =
         (type == NULL || is_kept_type(draft, type)) &&
         (email == NULL || is_word(email, present(draft, "email", draft->change->email)));
-    bool is_done = selector != NULL;
-    if (is_done && is_ours) {
-        const bool sets_type = type != NULL && draft->operation != REMOVE;
-        is_done = (!sets_type || put(draft, draft->fields, "emailType", json_incref(type))) &&
-                  (path->sub.size > 0 ? set_text(draft, row, value)
-                                      : set_complex(draft, row, item_at(value, 0)));
+    if (!is_ours) {
+        return true;
     }
-    json_decref(selector);
-    return is_done;
+    const bool sets_type = type != NULL && draft->operation != REMOVE;
+    return (!sets_type || put(draft, draft->fields, "emailType", json_incref(type))) &&
+           (path->sub.size > 0 ? set_text(draft, row, value)
+                               : set_complex(draft, row, item_at(value, 0)));
 }
 
 /* ---- active and members ---- */
@@ -261,14 +263,15 @@ static bool is_unreadable(struct draft *draft, json_t *list)
 
 static bool remove_selected_member(struct draft *draft, const struct scim_path *path)
 {
-    json_t *selector = scim_parse_filter(&scim_groups, path->name, path->selector, draft->error);
+    json_auto_t *selector =
+        scim_parse_filter(&scim_groups, path->name, path->selector, draft->error);
+    if (selector == NULL) {
+        return false;
+    }
     const json_t *ids = json_object_get(selector, "memberIds");
-    const bool is_done = selector != NULL &&
-                         (json_array_size(ids) == 1
-                              ? set_member(draft, scim_text(json_array_get(ids, 0)))
-                              : refuse(draft, "invalidFilter", "members", "select one by value"));
-    json_decref(selector);
-    return is_done;
+    return json_array_size(ids) == 1
+               ? set_member(draft, scim_text(json_array_get(ids, 0)))
+               : refuse(draft, "invalidFilter", "members", "select one by value");
 }
 
 static bool clear_members(struct draft *draft)
@@ -558,19 +561,17 @@ json_t *scim_request_removal(const json_t *revocation, char *const *member_ids, 
                              const char *group_id)
 {
     const json_t *stayers = stayers_of(revocation);
-    json_t *leavers = json_object();
-    int rc = 0;
-    for (size_t i = 0; rc == 0 && i < count; i++) {
-        rc = json_object_set_new(leavers, member_ids[i], json_true());
+    json_auto_t *leavers = json_object();
+    for (size_t i = 0; i < count; i++) {
+        if (json_object_set_new(leavers, member_ids[i], json_true()) != 0) {
+            return NULL;
+        }
     }
     for (size_t i = 0; i < json_array_size(stayers); i++) {
         (void)json_object_del(leavers, json_string_value(json_array_get(stayers, i)));
     }
-    json_t *request = rc == 0 ? json_pack("{s{ss} so}", scim_groups.field, scim_groups.id_field,
-                                          group_id, "removedMemberIds", scim_keys_of(leavers))
-                              : NULL;
-    json_decref(leavers);
-    return request;
+    return json_pack("{s{ss} so}", scim_groups.field, scim_groups.id_field, group_id,
+                     "removedMemberIds", scim_keys_of(leavers));
 }
 
 /* json_parse() limits the tree, but lets the last of two equal keys win. */
@@ -578,19 +579,18 @@ static void check_unique_keys(struct bytes text, struct scim_error *error)
 {
     json_error_t cause;
     text = ascii_skip(text, ascii_has_prefix(text, "\xef\xbb\xbf") ? 3 : 0);
-    json_t *tree =
+    json_auto_t *tree =
         json_loadb(text.data, text.size,
                    JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, &cause);
     if (tree == NULL) {
         (void)scim_fail(error, 400, "invalidSyntax", "the body: %s", cause.text);
     }
-    json_decref(tree);
 }
 
 json_t *scim_parse_body(struct bytes text, struct scim_error *error)
 {
     struct json_error cause;
-    json_t *body = NULL;
+    json_auto_t *body = NULL;
     const int rc = json_parse(text, &body, &cause);
     if (rc == ERR_NOMEM) {
         (void)scim_fail_for_memory(error);
@@ -599,8 +599,7 @@ json_t *scim_parse_body(struct bytes text, struct scim_error *error)
                         rc != 0 ? cause.text : "it must be a JSON object");
     } else {
         check_unique_keys(text, error);
-        return body;
+        return json_incref(body);
     }
-    json_decref(body);
     return NULL;
 }

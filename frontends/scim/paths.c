@@ -197,13 +197,11 @@ static bool take_comparison(struct filter *filter, const struct scim_path *path,
     if (!ascii_equal(take_word(rest), "eq")) {
         return refuse(filter, path->name, "the only operator is eq");
     }
-    json_t *value = take_value(rest);
+    json_auto_t *value = take_value(rest);
     filter->matches_nothing |= !is_kept;
-    const bool is_taken = scim_text(value) != NULL
-                              ? !is_kept || require(filter, row, value)
-                              : refuse(filter, path->name, "compare it with a string in quotes");
-    json_decref(value);
-    return is_taken;
+    return scim_text(value) != NULL
+               ? !is_kept || require(filter, row, value)
+               : refuse(filter, path->name, "compare it with a string in quotes");
 }
 
 static bool read_terms(struct filter *filter, struct bytes parent, struct bytes rest);
@@ -261,18 +259,15 @@ static bool read_terms(struct filter *filter, struct bytes parent, struct bytes 
 json_t *scim_parse_filter(const struct scim_type *type, struct bytes parent, struct bytes text,
                           struct scim_error *error)
 {
+    json_auto_t *fields = json_object();
     struct filter filter = {
-        .type = type, .error = error, .fields = json_object(), .is_selector = parent.size > 0};
+        .type = type, .error = error, .fields = fields, .is_selector = parent.size > 0};
     bool is_read = text.size <= SCIM_FILTER_BYTES_MAX
                        ? read_terms(&filter, parent, text)
                        : refuse(&filter, bytes_of_text("filter"), "it may have at most 4096 bytes");
     if (is_read && filter.matches_nothing) { /* no resource has an empty id */
-        is_read = json_object_set_new(filter.fields, type->id_field, json_string("")) == 0 ||
+        is_read = json_object_set_new(fields, type->id_field, json_string("")) == 0 ||
                   scim_fail_for_memory(error);
     }
-    if (!is_read) {
-        json_decref(filter.fields);
-        return NULL;
-    }
-    return filter.fields;
+    return is_read ? json_incref(fields) : NULL;
 }

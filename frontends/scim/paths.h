@@ -20,7 +20,8 @@ struct scim_path {
 };
 
 /* False unless all of `text` is one path. */
-bool scim_parse_path(const struct scim_type *type, struct bytes text, struct scim_path *out);
+[[nodiscard]] bool scim_parse_path(const struct scim_type *type, struct bytes text,
+                                   struct scim_path *out);
 
 /* Returns an object with the value that each attribute must have, by its field in the API. That of
  * members is a list. `parent` is empty, or the attribute whose selector this is. NULL: see `error`.

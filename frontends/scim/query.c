@@ -83,22 +83,22 @@ bool scim_parse_query(const struct scim_type *type, struct bytes text, struct sc
 {
     *out = (struct scim_query){.count = SCIM_PAGE_DEFAULT, .shown = UINT32_MAX};
     SCOPED(buf) value = {};
-    bool is_read = true;
-    for (struct bytes argument, name; is_read && take_item(&text, '&', &argument);) {
+    for (struct bytes argument, name; take_item(&text, '&', &argument);) {
         buf_reset(&value);
         if (!take_item(&argument, '=', &name)) {
             continue;
         }
         if (!http_decode_value(argument, &value)) {
-            is_read =
-                scim_fail(error, 400, "invalidValue", "the query has an invalid percent sign");
-        } else if (buf_failed(&value)) {
-            is_read = scim_fail_for_memory(error);
-        } else {
-            is_read = read_argument(type, name, buf_bytes(&value), out, error);
+            return scim_fail(error, 400, "invalidValue", "the query has an invalid percent sign");
+        }
+        if (buf_failed(&value)) {
+            return scim_fail_for_memory(error);
+        }
+        if (!read_argument(type, name, buf_bytes(&value), out, error)) {
+            return false;
         }
     }
-    return is_read;
+    return true;
 }
 
 json_t *scim_keys_of(json_t *object)

@@ -16,8 +16,8 @@ struct scim_query {
 };
 
 /* `text` is what follows the question mark. False: see `error`. */
-bool scim_parse_query(const struct scim_type *type, struct bytes text, struct scim_query *out,
-                      struct scim_error *error);
+[[nodiscard]] bool scim_parse_query(const struct scim_type *type, struct bytes text,
+                                    struct scim_query *out, struct scim_error *error);
 
 /* Returns the request of type->list, for the resource with this id or, if it is empty, for the
  * query's page. NULL without memory. */
