@@ -1,5 +1,7 @@
 /* A client's channels and their subscriptions, and the watch that tells it of direct messages, new
  * channels, topics and read marks. */
+#include "base/memory.h"
+#include "base/proto_builder.h"
 #include "client.h"
 
 #include <search.h>
@@ -115,12 +117,10 @@ bool irc_note_sidebar(struct irc_client *client, const char *id, bool is_joined)
 static struct irc_source *add_source(struct irc_client *client, struct irc_channel *channel,
                                      const ProtobufCMessage *query)
 {
-    struct irc_source *source = calloc(1, sizeof(*source));
-    ProtobufCMessage *copy = source != NULL ? client_copy_message(query) : NULL;
-    if (copy != NULL) {
-        source->channel = channel;
-        source->source.is_personal = channel == NULL;
-    }
+    struct irc_source *source = NEW(*source);
+    source->channel = channel;
+    source->source.is_personal = channel == NULL;
+    ProtobufCMessage *copy = client_copy_message(query);
     if (copy == NULL ||
         feed_add(&client->feed, &source->source, copy,
                  channel != NULL ? DISPATCH_PAGE_ROWS : DISPATCH_PAGE_PROTOBUF) != 0) {
@@ -395,7 +395,7 @@ static void take_change(struct irc_client *client, const Raftogram__V1__ChannelC
 
 static void take_changes(struct irc_client *client, struct bytes encoded)
 {
-    Raftogram__V1__WatchChannelsResponse *response =
+    SCOPED_PROTO Raftogram__V1__WatchChannelsResponse *response =
         raftogram__v1__watch_channels_response__unpack(NULL, encoded.size, encoded.data);
     if (response == NULL) {
         irc_close(client, "Out of memory");
@@ -406,7 +406,6 @@ static void take_changes(struct irc_client *client, struct bytes encoded)
         follow_sidebar(client, response->changes[i]);
     }
     client->is_listed |= response->is_complete != 0;
-    raftogram__v1__watch_channels_response__free_unpacked(response, NULL);
 }
 
 /* ---- the feed's events ---- */

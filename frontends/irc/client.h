@@ -377,7 +377,7 @@ void irc_reply_mark(struct irc_request *request, uint64_t sequence, irc_step *th
 /* ---- room.c ---- */
 
 /* Shows the user in the channel, and begins to tell the client of others. False: see `status`. */
-bool irc_room_enter(struct irc_channel *channel, struct dispatch_status *status);
+[[nodiscard]] bool irc_room_enter(struct irc_channel *channel, struct dispatch_status *status);
 enum irc_departure { IRC_PARTED, IRC_QUIT, IRC_KICKED };
 /* Does nothing if the client is not in the channel. */
 void irc_room_leave(struct irc_channel *channel, enum irc_departure how, const char *reason);

@@ -1,4 +1,5 @@
 /* The events of a connection: opening, output, deadlines, closing. */
+#include "base/memory.h"
 #include "client.h"
 #include "common/lines.h"
 
@@ -121,16 +122,10 @@ void irc_client_open(void *host, struct net_connection *net)
         .closed = on_closed,
         .read_bytes = NET_READ_BYTES_MAX,
     };
-    struct irc_client *client = calloc(1, sizeof(*client));
-    struct irc_handshake *handshake = calloc(1, sizeof(*handshake));
-    if (client == NULL || handshake == NULL) {
-        free(client);
-        free(handshake);
-        return;
-    }
+    struct irc_client *client = NEW(*client);
     client->service = CONTAINER_OF(host, struct irc_service, host);
     client->net = net;
-    client->handshake = handshake;
+    client->handshake = NEW(*client->handshake);
     client_session_init(&client->session, &kind, host, net);
     client_show_online(&client->session);
     memcpy(client->session.address, net_peer(net)->address, sizeof(client->session.address));

@@ -106,13 +106,11 @@ static bool find_quote(struct irc_channel *channel, const struct dispatch_rows *
         return true;
     }
     struct irc_request *request = irc_request_create(client);
-    if (request != NULL) {
-        client->is_quoting = true;
-        irc_select(request, channel);
-        request->awaited = target;
-        request->call.patience_ns = QUOTE_PATIENCE_NS;
-        lookup_target(irc_then(request, on_quoted, on_quoted), request->channel_id, target);
-    }
+    client->is_quoting = true;
+    irc_select(request, channel);
+    request->awaited = target;
+    request->call.patience_ns = QUOTE_PATIENCE_NS;
+    lookup_target(irc_then(request, on_quoted, on_quoted), request->channel_id, target);
     return false;
 }
 

@@ -1,4 +1,5 @@
 /* CHATHISTORY (IRCv3 draft/chathistory). */
+#include "base/memory.h"
 #include "client.h"
 
 #include <stdlib.h>
@@ -59,16 +60,14 @@ static void note_edge(struct irc_request *request, const Raftogram__V1__StoredMe
 {
     struct irc_client *client = request->client;
     if (client->edges == NULL) {
-        client->edges = calloc(1, sizeof(*client->edges));
+        client->edges = NEW(*client->edges);
     }
     struct edge *edge = find_edge(request, is_forward);
-    if (edge == NULL && client->edges != NULL) {
+    if (edge == NULL) {
         edge = &client->edges->items[client->edges->next++ % EDGES_MAX];
     }
-    if (edge != NULL) {
-        *edge = (struct edge){.is_forward = is_forward, .time_ms = message->timestamp_unix_ms};
-        irc_msgid_format(bytes_of_text(request->channel_id), message->sequence, edge->msgid);
-    }
+    *edge = (struct edge){.is_forward = is_forward, .time_ms = message->timestamp_unix_ms};
+    irc_msgid_format(bytes_of_text(request->channel_id), message->sequence, edge->msgid);
 }
 
 static struct transcript_bound continue_at_edge(const struct irc_request *request,
@@ -265,10 +264,7 @@ static size_t parse_limit(struct irc_request *request, enum subcommand subcomman
 static void run_messages(struct irc_request *request, enum subcommand subcommand, size_t limit)
 {
     const char *const *params = request->line->params;
-    struct history *history = irc_state(request, sizeof(*history));
-    if (history == NULL) {
-        return;
-    }
+    struct history *history = IRC_STATE(request, *history);
     request->finish_state = finish_history;
     history->subcommand = subcommand;
     history->transcript.limit = limit;

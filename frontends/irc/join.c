@@ -504,12 +504,10 @@ static void join_rows(struct irc_request *request)
 
 void irc_autojoin(struct irc_request *request)
 {
-    struct joining *joining = irc_state(request, sizeof(*joining));
-    if (joining != NULL) {
-        joining->rest = "";
-        joining->is_automatic = joining->has_created = true; /* so nothing is created */
-        lookup_joined(irc_then(request, on_joined_listed, irc_fail), "");
-    }
+    struct joining *joining = IRC_STATE(request, *joining);
+    joining->rest = "";
+    joining->is_automatic = joining->has_created = true; /* so nothing is created */
+    lookup_joined(irc_then(request, on_joined_listed, irc_fail), "");
 }
 
 static void join_next(struct irc_request *request)
@@ -541,8 +539,8 @@ void irc_join(struct irc_request *request)
         irc_store_marks(request, part_all);
     } else if (request->line->params[0][0] == '\0') {
         irc_numeric(request, 461, "JOIN :Not enough parameters");
-    } else if (irc_state(request, sizeof(struct joining)) != NULL) {
-        ((struct joining *)request->state)->rest = request->line->params[0];
+    } else {
+        IRC_STATE(request, struct joining)->rest = request->line->params[0];
         join_next(request);
     }
 }

@@ -22,8 +22,7 @@ static irc_step list_on;
 static void reply_row(struct irc_request *request, const Raftogram__V1__Channel *channel,
                       unsigned count, const char *owner)
 {
-    SCOPED(buf) title = {};
-    SCOPED(buf) text = {};
+    SCOPED(buf) title = {}, text = {};
     if (owner[0] != '\0') {
         buf_printf(&text, "(owner %s) ", IRC_NICK(owner));
     } else if (!channel->is_private && (namesake_looks_private(channel->channel_id) ||
@@ -135,10 +134,7 @@ static void list_on(struct irc_request *request)
 void irc_list(struct irc_request *request)
 {
     const char *masks = request->line->params[0];
-    struct listing *listing = irc_state(request, sizeof(*listing));
-    if (listing == NULL) {
-        return;
-    }
+    struct listing *listing = IRC_STATE(request, *listing);
     if (strpbrk(masks, "*?,") == NULL) {
         (void)irc_name_to_channel(masks, listing->prefix);
     }

@@ -205,8 +205,8 @@ static bool is_meant(const struct lookup_member *search, const Raftogram__V1__Ch
 static void start_change(struct irc_request *request, const char *name, const char *nick,
                          bool is_invite)
 {
-    struct change *change = irc_state(request, sizeof(*change));
-    if (change == NULL || !resolve_channel(request, name)) {
+    struct change *change = IRC_STATE(request, *change);
+    if (!resolve_channel(request, name)) {
         return;
     }
     change->nick = irc_word(nick);

@@ -1,4 +1,5 @@
 /* A client's BATCH (IRCv3 draft/multiline). Its lines become one PRIVMSG or NOTICE. */
+#include "base/memory.h"
 #include "client.h"
 
 #include <stdio.h>
@@ -73,13 +74,12 @@ void irc_add_to_batch(struct irc_request *request, bool is_readable)
 static void open_batch(struct irc_request *request)
 {
     struct irc_client *client = request->client;
-    struct irc_multiline *batch = calloc(1, sizeof(*batch));
-    if (batch == NULL ||
-        !net_take_arriving(client->service->host.port, NET_MESSAGES, 0, sizeof(*batch))) {
-        free(batch);
+    if (!net_take_arriving(client->service->host.port, NET_MESSAGES, 0,
+                           sizeof(struct irc_multiline))) {
         irc_close(client, "Out of memory");
         return;
     }
+    struct irc_multiline *batch = NEW(*batch);
     snprintf(batch->reference, sizeof(batch->reference), "%s", request->line->params[0] + 1);
     snprintf(batch->target, sizeof(batch->target), "%s", request->line->params[2]);
     (void)irc_line_parse((struct bytes){0}, &batch->line);

@@ -32,6 +32,8 @@ struct search {
     struct person people[];
 };
 
+static_assert(sizeof(struct search) + PEOPLE_MAX * sizeof(struct person) <= MEMORY_SMALL_BYTES_MAX);
+
 static void search_next_channel(struct irc_request *request);
 
 /* What the client is told of a person. */
@@ -79,10 +81,8 @@ static void set_user(struct person *person, const char *user_id)
 static struct search *create_search(struct irc_request *request, size_t capacity, irc_step *reply)
 {
     struct search *search = irc_state(request, sizeof(*search) + capacity * sizeof(struct person));
-    if (search != NULL) {
-        search->capacity = capacity;
-        search->reply = reply;
-    }
+    search->capacity = capacity;
+    search->reply = reply;
     return search;
 }
 
@@ -244,9 +244,6 @@ void irc_who(struct irc_request *request)
     mask = mask[0] == '\0' || strcmp(mask, "0") == 0 ? "*" : mask;
     bool is_mask = strpbrk(mask, "*?") != NULL;
     struct search *search = create_search(request, is_mask ? PEOPLE_MAX : 1, reply_who);
-    if (search == NULL) {
-        return;
-    }
     const char *nick = is_mask ? request->client->nick : mask;
     if (wildcard_matches(bytes_of_text(mask), nick)) {
         add_nick(search, bytes_of_text(nick));
@@ -296,8 +293,8 @@ void irc_whois(struct irc_request *request)
     const char *nick = whois_nick(request->line);
     if (nick[0] == '\0') {
         irc_numeric(request, 431, ":No nickname given");
-    } else if (create_search(request, 1, reply_whois) != NULL) {
-        add_nick(request->state, bytes_of_text(nick));
+    } else {
+        add_nick(create_search(request, 1, reply_whois), bytes_of_text(nick));
         search_next_channel(request);
     }
 }
@@ -324,13 +321,11 @@ static void reply_online(struct irc_request *request)
 /* Some clients send all nicks as one parameter. */
 static void search_nicks(struct irc_request *request, size_t capacity)
 {
-    if (create_search(request, capacity, reply_online) == NULL) {
-        return;
-    }
+    struct search *search = create_search(request, capacity, reply_online);
     for (size_t i = 0; i < request->line->param_count; i++) {
         for (const char *at = request->line->params[i]; *at != '\0'; at += strspn(at, " ")) {
             size_t size = strcspn(at, " ");
-            add_nick(request->state, (struct bytes){at, size});
+            add_nick(search, (struct bytes){at, size});
             at += size;
         }
     }

@@ -219,9 +219,8 @@ static void append_text(struct lines *lines, const char *command, struct bytes p
     lines->out->failed |= buf_failed(&mark) || buf_failed(&first);
 }
 
-/* Says in words what IRC has no command for. Takes ownership of the note, which has no line break.
- */
-static void append_note(struct lines *lines, struct buf *note)
+/* Says in words what IRC has no command for. The note has no line break. */
+static void append_note(struct lines *lines, const struct buf *note)
 {
     SCOPED(buf) mark = {};
     size_t budget = budget_of(lines, "NOTICE");
@@ -230,7 +229,6 @@ static void append_note(struct lines *lines, struct buf *note)
     buf_printf(lines->out, " :%s", buf_text(&mark));
     irc_text_append_short(lines->out, buf_bytes(note), budget - mark.size);
     buf_append_text(lines->out, "\r\n");
-    buf_finish(note);
 }
 
 /* ---- targets and mentions ---- */
@@ -414,7 +412,7 @@ static void append_entry(struct lines *lines, const char *quote)
     const struct bytes payload = {message->payload.data, message->payload.len};
     bool is_edit = message->kind == RAFTOGRAM__V1__MESSAGE_KIND__EDIT;
     bool is_added = message->kind == RAFTOGRAM__V1__MESSAGE_KIND__JOINED;
-    struct buf note = {0};
+    SCOPED(buf) note = {};
     if (is_edit || message->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE) {
         if (is_edit || quote[0] != '\0') {
             buf_printf(&note, "[%s%s] ", is_edit ? "edited" : "reply to", quote);
@@ -429,7 +427,6 @@ static void append_entry(struct lines *lines, const char *quote)
             }
             append_buttons(lines, "NOTICE");
         }
-        buf_finish(&note);
     } else if (message->kind == RAFTOGRAM__V1__MESSAGE_KIND__DELETE) {
         if ((lines->caps & IRC_CAP_REDACTION) != 0) {
             append_redaction(lines);

@@ -58,9 +58,6 @@ static void end_unless_pending(struct irc_request *request)
 
 void irc_run(struct irc_request *request, irc_step *step)
 {
-    if (request == NULL) {
-        return;
-    }
     request->is_pending = false;
     if (step != NULL && !request->client->is_closing) {
         step(request);
@@ -80,10 +77,7 @@ void irc_set_line(struct irc_request *request, struct irc_line *line)
 void *irc_state(struct irc_request *request, size_t size)
 {
     CHECK(request->state == NULL);
-    request->state = calloc(1, size);
-    if (request->state == NULL) {
-        irc_close(request->client, "Out of memory");
-    }
+    request->state = memory_new(size);
     return request->state;
 }
 

@@ -7,6 +7,7 @@
 #ifndef RAFTOGRAM_IRC_REQUEST_H
 #define RAFTOGRAM_IRC_REQUEST_H
 
+#include "base/memory.h"
 #include "common/lookups.h"
 #include "line.h"
 #include "names.h"
@@ -57,15 +58,16 @@ struct irc_request {
 
 /* ---- request.c ---- */
 
-/* Returns NULL without memory, and closes the connection. irc_run() must follow. */
-struct irc_request *irc_request_create(struct irc_client *client);
-/* Runs a step, and ends the request unless the step has started a call or a wait. Accepts a NULL
- * request. */
+/* irc_run() must follow. */
+[[nodiscard]] struct irc_request *irc_request_create(struct irc_client *client);
+/* Runs a step, and ends the request unless the step has started a call or a wait. */
 void irc_run(struct irc_request *request, irc_step *step);
 /* Takes ownership of the line, and takes its label. */
 void irc_set_line(struct irc_request *request, struct irc_line *line);
-/* Allocates request->state, zeroed. Returns NULL without memory, and closes the connection. */
-void *irc_state(struct irc_request *request, size_t size);
+/* Allocates request->state, as NEW() and memory_new() do. */
+#define IRC_STATE(request, object) \
+    ((typeof(object) *)irc_state((request), SIZE_WITHIN(object, MEMORY_SMALL_BYTES_MAX)))
+[[gnu::returns_nonnull]] void *irc_state(struct irc_request *request, size_t size);
 
 /* Returns the exchange, on which the caller must start a call or a chain of calls. One of the steps
  * follows that, and each may be NULL. Calls are repeated for up to IRC_RETRY_NS. */

@@ -166,7 +166,7 @@ void irc_reply_names(struct irc_request *request, char *const *user_ids, size_t 
     const char *mask = (client->caps & IRC_CAP_USERHOST_IN_NAMES) != 0 ? IRC_MASK : "";
     size_t used = strlen(": 353  =  :") + strlen(mask) + strlen(client->service->name) +
                   strlen(client->nick) + strlen(request->target);
-    struct buf names = {0};
+    SCOPED(buf) names = {};
     for (size_t i = 0; i <= count; i++) {
         const char *nick = i == count                                  ? ""
                            : strcmp(user_ids[i], client->user_id) == 0 ? client->nick
@@ -178,7 +178,6 @@ void irc_reply_names(struct irc_request *request, char *const *user_ids, size_t 
         }
         buf_printf(&names, " %s%s", nick, mask);
     }
-    buf_finish(&names);
     irc_numeric(request, 366, "%s :End of /NAMES list", request->target);
 }
 

@@ -302,10 +302,7 @@ static bool add_item(struct irc_request *request, const Raftogram__V1__SendMessa
 static void begin(struct irc_request *request, const Raftogram__V1__SendMessageRequest *draft,
                   bool is_notice, irc_step *failed)
 {
-    struct sending *sending = irc_state(request, sizeof(*sending));
-    if (sending == NULL) {
-        return;
-    }
+    struct sending *sending = IRC_STATE(request, *sending);
     sending->task.run = run_gathered;
     sending->request = request;
     sending->limit = BATCH_MESSAGES_MAX;

@@ -77,11 +77,9 @@ static void read_next(struct irc_request *request)
 
 void irc_list_targets(struct irc_request *request, int64_t from_ms, int64_t to_ms, size_t limit)
 {
-    struct targets *targets = irc_state(request, sizeof(*targets));
-    if (targets != NULL) {
-        targets->from_ms = from_ms;
-        targets->to_ms = to_ms;
-        targets->limit = limit;
-        read_next(request);
-    }
+    struct targets *targets = IRC_STATE(request, *targets);
+    targets->from_ms = from_ms;
+    targets->to_ms = to_ms;
+    targets->limit = limit;
+    read_next(request);
 }
