@@ -240,9 +240,8 @@ bool request_argument(const struct request *request, const char *name, char *out
     if (!http_find_argument(request->head->query, name, &value)) {
         return false;
     }
-    struct buf text = {.max_bytes = out_size - 1};
+    SCOPED(buf) text = {.max_bytes = out_size - 1};
     bool is_decoded = http_decode(value, &text) && !buf_failed(&text);
     snprintf(out, out_size, "%s", is_decoded ? buf_text(&text) : "%");
-    buf_finish(&text);
     return true;
 }

@@ -7,7 +7,6 @@
 #include "raftogram/v1/messaging.pb-c.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 /* Dispatch responds sooner, unless the node's thread hangs. */
 #define WAIT_NS (DISPATCH_DEADLINE_MAX_MS * NS_PER_MS + 2 * NS_PER_S)
@@ -107,14 +106,11 @@ static void on_late(struct http1_responder *responder)
 /* Returns NULL without memory. */
 static ProtobufCMessage *make_request(const char *user_id, size_t size)
 {
-    Raftogram__V1__GetAvatarRequest *request = malloc(sizeof(*request));
     char *copy = strndup(user_id, size);
-    if (request == NULL || copy == NULL) {
-        free(request);
-        free(copy);
+    if (copy == NULL) {
         return NULL;
     }
-    raftogram__v1__get_avatar_request__init(request);
+    Raftogram__V1__GetAvatarRequest *request = client_new_request(DISPATCH_GET_AVATAR);
     request->user_id = copy;
     return &request->base;
 }
@@ -175,11 +171,8 @@ bool avatar_serve(const struct request *request, const char *rest, struct answer
 /* Returns NULL without memory. */
 static ProtobufCMessage *make_emoji_request(const char *name, size_t size)
 {
-    Raftogram__V1__GetEmojiRequest *request = malloc(sizeof(*request));
     char *copy = strndup(name, size);
-    if (request == NULL || copy == NULL) {
-        free(request);
-        free(copy);
+    if (copy == NULL) {
         return NULL;
     }
     size_t used = 0;
@@ -190,7 +183,7 @@ static ProtobufCMessage *make_emoji_request(const char *name, size_t size)
         at += is_decoded ? PERCENT_ESCAPE_BYTES - 1 : 0;
     }
     copy[used] = '\0';
-    raftogram__v1__get_emoji_request__init(request);
+    Raftogram__V1__GetEmojiRequest *request = client_new_request(DISPATCH_GET_EMOJI);
     request->name = copy;
     return &request->base;
 }
@@ -206,13 +199,7 @@ bool emoji_serve(const struct request *request, const char *rest, struct answer 
 
 bool logo_serve(const struct request *request, const char *version, struct answer *answer)
 {
-    if (!is_servable(request, version, answer)) {
-        return false;
-    }
-    Raftogram__V1__GetLogoRequest *message = malloc(sizeof(*message));
-    if (message != NULL) {
-        raftogram__v1__get_logo_request__init(message);
-    }
-    return submit(request, DISPATCH_GET_LOGO, message != NULL ? &message->base : NULL, version,
+    return is_servable(request, version, answer) &&
+           submit(request, DISPATCH_GET_LOGO, client_new_request(DISPATCH_GET_LOGO), version,
                   answer);
 }

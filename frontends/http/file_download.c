@@ -1,5 +1,6 @@
 /* GET and HEAD /v1/files/ID. The first piece brings the file's description, which decides the
  * response. The next piece is read while one is sent. */
+#include "base/memory.h"
 #include "common/download.h"
 #include "connect/connect.h"
 #include "file_headers.h"
@@ -214,20 +215,18 @@ bool file_download_serve(const struct request *request, const char *file_id, str
         .encode = encode, .read = on_read, .failed = on_failed, .closed = on_closed};
     struct session *session = request->session;
     const struct http_head *head = request->head;
-    struct file_download *self = malloc(sizeof(*self));
-    if (self != NULL) {
-        *self = (struct file_download){
-            .responder = {.writable = on_writable, .late = on_late, .gone = on_gone},
-            .download = {.events = &events,
-                         .port = session->frontend->port,
-                         .loop = session->client.loop},
-            .session = session,
-            .is_probing = head->method == HTTP_METHOD_HEAD || has_field(head, "range") ||
-                          has_field(head, "if-none-match"),
-        };
-    }
-    if (self == NULL || download_open(&self->download, session->frontend->dispatch,
-                                      &session->client.caller, file_id) != 0) {
+    struct file_download *self = NEW(*self);
+    *self = (struct file_download){
+        .responder = {.writable = on_writable, .late = on_late, .gone = on_gone},
+        .download = {.events = &events,
+                     .port = session->frontend->port,
+                     .loop = session->client.loop},
+        .session = session,
+        .is_probing = head->method == HTTP_METHOD_HEAD || has_field(head, "range") ||
+                      has_field(head, "if-none-match"),
+    };
+    if (download_open(&self->download, session->frontend->dispatch, &session->client.caller,
+                      file_id) != 0) {
         free(self);
         connect_refuse_body(503, "out of memory: try again later", answer);
         return false;

@@ -1,6 +1,7 @@
 /* GET and HEAD /v1/files/ID?preview=N. Reading the file's description is the access check. It comes
  * before the cache, and again after any wait. */
 #include "base/hex.h"
+#include "base/memory.h"
 #include "common/download.h"
 #include "connect/connect.h"
 #include "files.h"
@@ -236,20 +237,18 @@ bool file_preview_serve(const struct request *request, const char *file_id, cons
         connect_answer_status(&status, answer);
         return false;
     }
-    struct file_preview *self = malloc(sizeof(*self));
-    if (self != NULL) {
-        *self = (struct file_preview){
-            .responder = {.late = on_late, .gone = on_gone},
-            .download = {.events = &events,
-                         .port = session->frontend->port,
-                         .loop = session->client.loop},
-            .ticket = {.key.side = (uint32_t)strtoul(side, NULL, 10), .changed = on_changed},
-            .task.run = on_task,
-            .session = session,
-        };
-    }
-    if (self == NULL || download_open(&self->download, session->frontend->dispatch,
-                                      &session->client.caller, file_id) != 0) {
+    struct file_preview *self = NEW(*self);
+    *self = (struct file_preview){
+        .responder = {.late = on_late, .gone = on_gone},
+        .download = {.events = &events,
+                     .port = session->frontend->port,
+                     .loop = session->client.loop},
+        .ticket = {.key.side = (uint32_t)strtoul(side, NULL, 10), .changed = on_changed},
+        .task.run = on_task,
+        .session = session,
+    };
+    if (download_open(&self->download, session->frontend->dispatch, &session->client.caller,
+                      file_id) != 0) {
         free(self);
         connect_refuse_body(503, "out of memory: try again later", answer);
         return false;

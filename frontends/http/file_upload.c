@@ -1,6 +1,8 @@
 /* POST /v1/files: passes the body, or the file in its form, on as it arrives. */
+#include "base/ascii.h"
 #include "base/clock.h"
 #include "base/memory.h"
+#include "common/exchange.h"
 #include "common/upload.h"
 #include "connect/connect.h"
 #include "files.h"
@@ -10,7 +12,6 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #define FORM_START_S                                                             \
     10 /* until the file's own bytes begin; as long as a request's head may take \
@@ -40,17 +41,12 @@ static struct file_upload *of_responder(struct http1_responder *responder)
     return CONTAINER_OF(responder, struct file_upload, responder);
 }
 
-static bool has_reason(const struct dispatch_status *status, const char *reason)
-{
-    return status->reason != NULL && strcmp(status->reason, reason) == 0;
-}
-
 static void refuse(const struct dispatch_status *status, struct answer *answer)
 {
     connect_answer_status(status, answer);
-    if (has_reason(status, "FILE_TOO_LARGE")) {
+    if (client_has_reason(status, "FILE_TOO_LARGE")) {
         answer->status = 413;
-    } else if (has_reason(status, "UPLOAD_STALLED")) {
+    } else if (client_has_reason(status, "UPLOAD_STALLED")) {
         answer->status = 408;
     }
 }
@@ -92,7 +88,7 @@ static void on_ended(struct upload *upload, const Raftogram__V1__File *file,
     struct answer answer = {.status = 200, .content_type = "application/json"};
     if (file != NULL && self->describe != NULL) {
         self->describe(self->session, upload->dispatch, file, &answer);
-    } else if (self->describe != NULL && has_reason(status, "UPLOAD_STALLED")) {
+    } else if (self->describe != NULL && client_has_reason(status, "UPLOAD_STALLED")) {
         connect_answer_status(status, &answer); /* tus clients give up after a 408 */
     } else if (file != NULL && self->announced != NULL) {
         answer.content_type = "text/plain; charset=utf-8";
@@ -226,8 +222,7 @@ static bool accept_encoding(const struct http_head *head, struct answer *answer)
     struct bytes fields = head->fields;
     struct bytes name;
     while (http_head_next_value(&fields, "content-encoding", &name)) {
-        if (name.size > 0 && (name.size != strlen("identity") ||
-                              strncasecmp(name.data, "identity", name.size) != 0)) {
+        if (name.size > 0 && !ascii_equal(name, "identity")) {
             connect_refuse(415, DISPATCH_INVALID_ARGUMENT,
                            "a file is stored as it is sent: send it without Content-Encoding",
                            answer);
@@ -262,8 +257,7 @@ static bool read_argument(const struct http_head *head, const char *name, struct
 static bool begin_plain(struct file_upload *self, const struct http_head *head,
                         struct dispatch_status *status)
 {
-    SCOPED(buf) channel_id = {};
-    SCOPED(buf) name = {};
+    SCOPED(buf) channel_id = {}, name = {};
     if (self->announced != NULL || (read_argument(head, "channel", &channel_id, status) &&
                                     read_argument(head, "name", &name, status))) {
         const struct dispatch_upload_head file = {.channel_id = buf_bytes(&channel_id),
@@ -281,12 +275,8 @@ static bool begin_form(struct file_upload *self, const struct http_head *head,
                        struct dispatch_status *status)
 {
     struct session *session = self->session;
-    struct form *form = self->form = calloc(1, sizeof(*form));
+    struct form *form = self->form = NEW(*form);
     struct bytes name;
-    if (form == NULL) {
-        client_set_overloaded(status, "out of memory");
-        return false;
-    }
     if (self->announced == NULL && (!read_argument(head, "channel", &form->channel_id, status) ||
                                     (http_find_argument(head->query, "name", &name) &&
                                      !read_argument(head, "name", &form->name, status)))) {

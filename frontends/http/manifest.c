@@ -5,7 +5,6 @@
 #include "static_files.h"
 #include "json/json.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define READ_NS NS_PER_S /* then the node responds with what it has applied */
@@ -89,14 +88,9 @@ bool serve_manifest(const struct request *request, struct answer *answer)
         serve_page(frontend, request, answer);
         return false;
     }
-    Raftogram__V1__GetOrganizationRequest *message = malloc(sizeof(*message));
-    struct client_call *call = NULL;
-    if (message != NULL) {
-        raftogram__v1__get_organization_request__init(message);
-        call =
-            client_call_create(&session->client, &kind, dispatch_method(DISPATCH_GET_ORGANIZATION),
-                               &message->base, false);
-    }
+    struct client_call *call =
+        client_call_create(&session->client, &kind, dispatch_method(DISPATCH_GET_ORGANIZATION),
+                           client_new_request(DISPATCH_GET_ORGANIZATION), false);
     if (call == NULL) {
         answer_error(answer, 503, UNAVAILABLE);
         return false;

@@ -2,6 +2,7 @@
 #include "redirect.h"
 
 #include "base/list.h"
+#include "base/memory.h"
 #include "base/percent.h"
 
 #include <stdlib.h>
@@ -132,9 +133,7 @@ void redirect_server_init(struct redirect_server *server, const struct http1_ser
 
 void redirect_open(const struct redirect_server *server, struct net_connection *net)
 {
-    struct visitor *visitor = calloc(1, sizeof(*visitor));
-    if (visitor != NULL) {
-        visitor->server = server;
-        http1_open(&visitor->http, &server->http, net);
-    }
+    struct visitor *visitor = NEW(*visitor);
+    visitor->server = server;
+    http1_open(&visitor->http, &server->http, net);
 }

@@ -355,19 +355,17 @@ static size_t on_head(struct http1 *http)
     identity_locate(session);
     session_check_host(session);
     const struct http_head *head = &session->http.filter.head;
-    struct answer answer = {0};
+    SCOPED(answer) answer = {};
     SCOPED(buf) path = {};
-    size_t bytes_max = 0;
     if (session->port == HTTP_PORT_CLIENTS &&
         (head->method == HTTP_METHOD_POST || head->method == HTTP_METHOD_PATCH ||
          head->method == HTTP_METHOD_PUT) &&
         frontend_allows_host(session->frontend, head, &answer) &&
         decode_path(head, &path, &answer)) {
         const struct request request = request_of(session, &path);
-        bytes_max = body_bytes_max(&request, &answer);
+        return body_bytes_max(&request, &answer);
     }
-    answer_finish(&answer);
-    return bytes_max;
+    return 0;
 }
 
 static void on_done(struct http1 *http)

@@ -45,8 +45,7 @@ static void on_late(struct http1_responder *responder)
     session_answer(self->session, &answer);
 }
 
-/* NULL: `answer` says why not. */
-static struct transfer *begin(const struct request *request, struct answer *answer)
+static struct transfer *begin(const struct request *request)
 {
     struct session *session = request->session;
     struct transfer *self = NEW(struct transfer);
@@ -117,13 +116,11 @@ bool slack_route_serve_upload(const struct request *request, struct answer *answ
         answer->allow = "POST";
         return false;
     }
-    struct transfer *self = begin(request, answer);
-    if (self != NULL) {
-        self->tickets.done = on_redeemed;
-        slack_tickets_redeem(&self->tickets, &request->session->client, TICKET_UPLOAD,
-                             bytes_of_text(request->path + strlen(SLACK_UPLOAD_PATH)));
-    }
-    return self != NULL;
+    struct transfer *self = begin(request);
+    self->tickets.done = on_redeemed;
+    slack_tickets_redeem(&self->tickets, &request->session->client, TICKET_UPLOAD,
+                         bytes_of_text(request->path + strlen(SLACK_UPLOAD_PATH)));
+    return true;
 }
 
 /* ---- downloads ---- */
@@ -180,14 +177,12 @@ bool slack_route_serve_download(const struct request *request, struct answer *an
         answer->allow = "GET, HEAD";
         return false;
     }
-    struct transfer *self = begin(request, answer);
-    if (self != NULL) {
-        if (!slack_read_id((struct bytes){id, strcspn(id, "/")}, "F", self->file_id)) {
-            self->file_id[0] = '\0'; /* not found, for a caller who is known */
-        }
-        log_in(self, head->authorization);
+    struct transfer *self = begin(request);
+    if (!slack_read_id((struct bytes){id, strcspn(id, "/")}, "F", self->file_id)) {
+        self->file_id[0] = '\0'; /* not found, for a caller who is known */
     }
-    return self != NULL;
+    log_in(self, head->authorization);
+    return true;
 }
 
 #endif

@@ -30,11 +30,10 @@ bool slack_route_serve_response(const struct request *request, struct answer *an
         answer->allow = "POST";
         return false;
     }
-    struct buf base_url = {0};
+    SCOPED(buf) base_url = {};
     request_base_url(request, &base_url);
     struct slack_call *call = slack_open_http(&session->frontend->slack, &session->client,
                                               &session->http, buf_text(&base_url), respond);
-    buf_finish(&base_url);
     if (call == NULL) {
         slack_route_refuse(answer, 429, "ratelimited", "this node has no memory left for the call");
         return false;

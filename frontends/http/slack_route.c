@@ -49,14 +49,13 @@ static bool serve_call(const struct request *request, struct answer *answer)
         slack_route_refuse(answer, 429, "ratelimited", "too many connections");
         return false;
     }
-    struct buf base_url = {0};
+    SCOPED(buf) base_url = {};
     request_base_url(request, &base_url);
     const char *base = buf_text(&base_url);
     const bool is_served =
         !buf_failed(&base_url) &&
         slack_serve(&session->frontend->slack, &session->client, &session->http, base,
                     request->path + strlen(SLACK_API_PATH), slack_route_respond) == 0;
-    buf_finish(&base_url);
     if (!is_served) {
         slack_route_refuse(answer, 429, "ratelimited", "this node has no memory left for the call");
     }

@@ -1,5 +1,6 @@
 /* /v1/uploads: the headers of tus 1.0.0 (tus.io/protocols/resumable-upload), with the extensions
  * creation, expiration and termination. */
+#include "base/ascii.h"
 #include "base/base64.h"
 #include "base/decimal.h"
 #include "base/hex.h"
@@ -11,7 +12,6 @@
 #include "services/files/files.h"
 
 #include <inttypes.h>
-#include <strings.h>
 
 #define PATCH_TYPE "application/offset+octet-stream"
 #define ID_BYTES ((size_t)16)
@@ -109,11 +109,6 @@ static struct bytes header_of(const struct request *request, const char *name)
     return http_head_next_value(&fields, name, &value) ? value : (struct bytes){0};
 }
 
-static bool is_text(struct bytes value, const char *text)
-{
-    return value.size == strlen(text) && strncasecmp(value.data, text, value.size) == 0;
-}
-
 /* Returns the text before the first `separator`, and leaves what follows it. */
 static struct bytes take_part(struct bytes *text, char separator)
 {
@@ -148,23 +143,17 @@ static bool serve_creation(const struct request *request, struct answer *answer)
         return refuse_header("Upload-Length is required: the size of the file in bytes", answer);
     }
     const struct bytes pairs = header_of(request, "upload-metadata");
-    SCOPED(buf) channel_id = {};
-    SCOPED(buf) name = {};
-    SCOPED(buf) type = {};
-    bool is_deferred = false;
-    if (read_metadata(pairs, "channel", &channel_id) && read_metadata(pairs, "filename", &name) &&
-        read_metadata(pairs, "filetype", &type) && channel_id.size > 0 && name.size > 0) {
-        head.channel_id = buf_bytes(&channel_id);
-        head.name = buf_bytes(&name);
-        head.content_type = buf_bytes(&type);
-        is_deferred =
-            file_upload_serve_resumable(request->session, &head, describe_created, answer);
-    } else {
-        (void)refuse_header("Upload-Metadata needs channel and filename, and may have filetype: "
-                            "texts in Base64",
-                            answer);
+    SCOPED(buf) channel_id = {}, name = {}, type = {};
+    if (!read_metadata(pairs, "channel", &channel_id) || !read_metadata(pairs, "filename", &name) ||
+        !read_metadata(pairs, "filetype", &type) || channel_id.size == 0 || name.size == 0) {
+        return refuse_header("Upload-Metadata needs channel and filename, and may have filetype: "
+                             "texts in Base64",
+                             answer);
     }
-    return is_deferred;
+    head.channel_id = buf_bytes(&channel_id);
+    head.name = buf_bytes(&name);
+    head.content_type = buf_bytes(&type);
+    return file_upload_serve_resumable(request->session, &head, describe_created, answer);
 }
 
 static bool serve_patch(const struct request *request, const uint8_t *id, struct answer *answer)
@@ -175,7 +164,7 @@ static bool serve_patch(const struct request *request, const uint8_t *id, struct
                                         .size = request->head->body_size};
     const struct bytes length = header_of(request, "upload-length");
     struct bytes type = request->head->content_type;
-    if (!is_text(take_part(&type, ';'), PATCH_TYPE)) {
+    if (!ascii_equal(take_part(&type, ';'), PATCH_TYPE)) {
         connect_refuse(415, DISPATCH_INVALID_ARGUMENT, "the Content-Type must be " PATCH_TYPE,
                        answer);
         return false;
@@ -217,7 +206,7 @@ bool tus_serve(const struct request *request, struct answer *answer)
                        "create an upload with POST " UPLOADS_PATH ", and continue it with PATCH",
                        answer);
         answer->allow = has_id ? "HEAD, PATCH, DELETE, OPTIONS" : "POST, OPTIONS";
-    } else if (!is_text(header_of(request, "tus-resumable"), TUS_VERSION)) {
+    } else if (!ascii_equal(header_of(request, "tus-resumable"), TUS_VERSION)) {
         connect_refuse(412, DISPATCH_FAILED_PRECONDITION,
                        "this path speaks tus: send the header Tus-Resumable: " TUS_VERSION, answer);
         buf_append_text(&answer->fields, "tus-version: " TUS_VERSION "\r\n");

@@ -1,11 +1,10 @@
 /* The unsubscribe link of a mail (RFC 8058). A POST is a StopMail. A GET only shows a button for
  * that, since scanners open links. */
+#include "base/memory.h"
 #include "http_internal.h"
 #include "notice_page.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/notifications/notifications.h"
-
-#include <stdlib.h>
 
 /* Dispatch responds sooner, unless the node's thread hangs. */
 #define WAIT_NS (DISPATCH_DEADLINE_MAX_MS * NS_PER_MS + 2 * NS_PER_S)
@@ -64,20 +63,12 @@ static void on_late(struct http1_responder *responder)
     respond(CONTAINER_OF(responder, struct unsubscribe_call, responder), DISPATCH_UNAVAILABLE);
 }
 
-/* Returns NULL without memory. */
 static ProtobufCMessage *make_message(const struct request *request)
 {
-    char code[NOTIFICATIONS_CODE_BYTES_MAX + 1];
-    const bool has_code = request_argument(request, "code", code, sizeof(code));
-    Raftogram__V1__StopMailRequest *message = malloc(sizeof(*message));
-    char *copy = strdup(has_code ? code : "");
-    if (message == NULL || copy == NULL) {
-        free(message);
-        free(copy);
-        return NULL;
-    }
-    raftogram__v1__stop_mail_request__init(message);
-    message->code = copy;
+    enum { CODE_SIZE = NOTIFICATIONS_CODE_BYTES_MAX + 1 };
+    Raftogram__V1__StopMailRequest *message = client_new_request(DISPATCH_STOP_MAIL);
+    message->code = memory_new(CODE_SIZE);
+    (void)request_argument(request, "code", message->code, CODE_SIZE);
     return &message->base;
 }
 
@@ -88,11 +79,8 @@ static bool submit(const struct request *request, const struct language *languag
     static const struct client_call_kind kind = {
         .pool = &calls, .encode = encode, .finish = finish};
     struct session *session = request->session;
-    ProtobufCMessage *message = make_message(request);
-    struct client_call *call =
-        message == NULL ? NULL
-                        : client_call_create(&session->client, &kind,
-                                             dispatch_method(DISPATCH_STOP_MAIL), message, false);
+    struct client_call *call = client_call_create(
+        &session->client, &kind, dispatch_method(DISPATCH_STOP_MAIL), make_message(request), false);
     if (call == NULL) {
         notice_page_show(&failure, language, answer);
         return false;

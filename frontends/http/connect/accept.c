@@ -1,12 +1,12 @@
 /* Reads from the head of a request which call it is, and refuses what is none. */
 #include "connect.h"
 
+#include "base/ascii.h"
 #include "base/decimal.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #define TIMEOUT_DIGITS_MAX 10 /* "Connect-Timeout-Ms" of the protocol */
 
@@ -90,14 +90,9 @@ static struct bytes without_parameters(struct bytes value)
     return (struct bytes){data, size};
 }
 
-static bool has_name(struct bytes value, const char *name)
-{
-    return value.size == strlen(name) && strncasecmp(value.data, name, value.size) == 0;
-}
-
 bool connect_has_type(const struct http_head *head, const char *type)
 {
-    return has_name(without_parameters(head->content_type), type);
+    return ascii_equal(without_parameters(head->content_type), type);
 }
 
 const char *connect_stream_type(const struct http_head *head)
@@ -126,8 +121,8 @@ static bool accept_type(const struct request *request, struct connect_request *o
         json = "json";
         proto = "proto";
     }
-    out->is_json = has_name(type, json);
-    if (out->is_json || has_name(type, proto)) {
+    out->is_json = ascii_equal(type, json);
+    if (out->is_json || ascii_equal(type, proto)) {
         return true;
     }
     char message[128];
@@ -155,8 +150,8 @@ static bool accept_encoding(const struct request *request, struct connect_reques
     }
     out->accepts_gzip = http_list_accepts(
         is_stream ? head->connect_accept_encoding : head->accept_encoding, "gzip");
-    out->is_packed = has_name(name, "gzip");
-    if (out->is_packed || name.size == 0 || has_name(name, "identity")) {
+    out->is_packed = ascii_equal(name, "gzip");
+    if (out->is_packed || name.size == 0 || ascii_equal(name, "identity")) {
         return true;
     }
     connect_refuse(501, DISPATCH_UNIMPLEMENTED, "unknown compression: gzip is known here", answer);

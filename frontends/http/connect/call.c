@@ -78,7 +78,7 @@ static int read_argument(const struct request *request, struct buf *out,
                          struct dispatch_status *status)
 {
     struct bytes value;
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     char base64[4] = "";
     if (!http_find_argument(request->head->query, "message", &value)) {
         dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
@@ -89,7 +89,6 @@ static int read_argument(const struct request *request, struct buf *out,
     bool is_base64 = strcmp(base64, "1") == 0;
     bool is_valid = http_decode_value(value, is_base64 ? &text : out) &&
                     (!is_base64 || base64_parse(buf_bytes(&text), BASE64_ANY, out) == 0);
-    buf_finish(&text);
     if (!is_valid) {
         dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
                             "the argument message is not encoded well");

@@ -1,6 +1,8 @@
 /* Errors in Connect's form. */
 #include "base/base64.h"
 #include "base/check.h"
+#include "base/proto_builder.h"
+#include "common/exchange.h"
 #include "connect.h"
 #include "google/rpc/error_details.pb-c.h"
 #include "google/rpc/status.pb-c.h"
@@ -50,13 +52,12 @@ static const ProtobufCMessageDescriptor *descriptor_of(const char *type)
 static void append_debug(const char *type, struct bytes value, struct buf *out)
 {
     const ProtobufCMessageDescriptor *descriptor = descriptor_of(type);
-    ProtobufCMessage *message =
+    SCOPED_PROTO ProtobufCMessage *message =
         descriptor != NULL ? protobuf_c_message_unpack(descriptor, NULL, value.size, value.data)
                            : NULL;
     if (message != NULL) {
         buf_append_text(out, ",\"debug\":");
         json_encode(message, JSON_NAMES_CAMEL, out);
-        protobuf_c_message_free_unpacked(message, NULL);
     }
 }
 
@@ -85,7 +86,8 @@ void connect_append_error_members(const struct dispatch_status *status, struct b
 {
     SCOPED(buf) encoded = {};
     dispatch_status_encode(status, &encoded);
-    Google__Rpc__Status *rpc = google__rpc__status__unpack(NULL, encoded.size, encoded.data);
+    SCOPED_PROTO Google__Rpc__Status *rpc =
+        google__rpc__status__unpack(NULL, encoded.size, encoded.data);
     CHECK(status->code > 0);
     CHECK(status->code < DISPATCH_CODES);
     buf_printf(out, "\"code\":\"%s\",\"message\":", codes[status->code].name);
@@ -98,7 +100,6 @@ void connect_append_error_members(const struct dispatch_status *status, struct b
         append_detail(rpc->details[i], out);
     }
     buf_append_byte(out, ']');
-    google__rpc__status__free_unpacked(rpc, NULL);
 }
 
 void connect_answer_status(const struct dispatch_status *status, struct answer *answer)
@@ -107,7 +108,7 @@ void connect_answer_status(const struct dispatch_status *status, struct answer *
     buf_reset(&answer->body);
     connect_append_error(status, &answer->body);
     answer->status = codes[status->code].http_status;
-    answer->is_overloaded = status->reason != NULL && strcmp(status->reason, "OVERLOADED") == 0;
+    answer->is_overloaded = client_has_reason(status, "OVERLOADED");
     answer_challenge(status, answer);
 }
 

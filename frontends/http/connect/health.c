@@ -2,6 +2,7 @@
  * every limit. */
 #include "health/health.h"
 
+#include "base/proto_builder.h"
 #include "connect.h"
 #include "json/json.h"
 
@@ -38,7 +39,7 @@ void connect_check_health(const struct request *request, const struct connect_re
                           struct answer *answer)
 {
     struct session *session = request->session;
-    ProtobufCMessage *message;
+    SCOPED_PROTO ProtobufCMessage *message = NULL;
     struct dispatch_status status;
     bool is_text = false;
     int rc = connect_decode(session, call, buf_bytes(&session->http.filter.content), &message,
@@ -52,7 +53,6 @@ void connect_check_health(const struct request *request, const struct connect_re
     dispatch_get_node_status(session->frontend->dispatch, &node);
     int health = health_status(((Grpc__Health__V1__HealthCheckRequest *)message)->service,
                                node.is_ready, session->frontend->phase != HTTP_SERVING);
-    protobuf_c_message_free_unpacked(message, NULL);
     if (health == HEALTH_STATUS(SERVICE_UNKNOWN)) {
         connect_refuse(404, DISPATCH_NOT_FOUND, "unknown service", answer);
     } else {

@@ -44,29 +44,28 @@ static struct cursor_channel *find(struct cursor *cursor, const char *channel_id
 
 static int add_channel(struct cursor *cursor, struct bytes value, const char **fault)
 {
-    SCOPED(buf) id = {};
-    SCOPED(buf) encoded = {};
-    int rc = 0;
+    SCOPED(buf) id = {}, encoded = {};
     if (!http_decode_value(value, &id) || (id.size > 0 && memchr(id.data, 0, id.size) != NULL) ||
         !bytes_is_utf8(buf_bytes(&id))) {
-        rc = refuse("channel: not UTF-8, or a faulty percent sign", fault);
-    } else if (id.size == 0 && !buf_failed(&id)) {
-        rc = refuse("channel: empty", fault);
-    } else if (find(cursor, buf_text(&id)) != NULL) {
-        rc = refuse("channel: one is given twice", fault);
-    } else if (cursor->count == CURSOR_CHANNELS_MAX) {
-        rc = refuse("channel: at most 32 in one stream", fault);
+        return refuse("channel: not UTF-8, or a faulty percent sign", fault);
     }
-    if (rc == 0) {
-        struct cursor_channel *channel = &cursor->channels[cursor->count];
-        percent_append(&encoded, bytes_of_text(buf_text(&id)));
-        bool has_memory = !buf_failed(&id) && !buf_failed(&encoded);
-        channel->channel_id = has_memory ? strdup(buf_text(&id)) : NULL;
-        channel->encoded = has_memory ? strdup(buf_text(&encoded)) : NULL;
-        cursor->count++;
-        rc = channel->channel_id != NULL && channel->encoded != NULL ? 0 : ERR_NOMEM;
+    if (id.size == 0 && !buf_failed(&id)) {
+        return refuse("channel: empty", fault);
     }
-    return rc;
+    if (find(cursor, buf_text(&id)) != NULL) {
+        return refuse("channel: one is given twice", fault);
+    }
+    if (cursor->count == CURSOR_CHANNELS_MAX) {
+        return refuse("channel: at most 32 in one stream", fault);
+    }
+    percent_append(&encoded, bytes_of_text(buf_text(&id)));
+    if (buf_failed(&id) || buf_failed(&encoded)) {
+        return ERR_NOMEM;
+    }
+    struct cursor_channel *channel = &cursor->channels[cursor->count++];
+    channel->channel_id = strdup(buf_text(&id));
+    channel->encoded = strdup(buf_text(&encoded));
+    return channel->channel_id != NULL && channel->encoded != NULL ? 0 : ERR_NOMEM;
 }
 
 /* The largest text that the cursor can become. */
@@ -116,19 +115,15 @@ static int resume_channel(struct cursor *cursor, struct bytes part, const char *
 {
     struct bytes name = take_part(&part, '=');
     uint64_t sequence;
-    struct buf id = {0};
-    bool is_valid = decimal_parse(part, UINT64_MAX, &sequence) && http_decode(name, &id);
-    struct cursor_channel *channel =
-        is_valid && !buf_failed(&id) ? find(cursor, buf_text(&id)) : NULL;
-    bool has_failed = buf_failed(&id);
-    buf_finish(&id);
-    if (!is_valid) {
+    SCOPED(buf) id = {};
+    if (!decimal_parse(part, UINT64_MAX, &sequence) || !http_decode(name, &id)) {
         return refuse("Last-Event-ID: not one of this node's", fault);
     }
+    struct cursor_channel *channel = find(cursor, buf_text(&id));
     if (channel != NULL) {
         channel->sequence = sequence;
     }
-    return has_failed ? ERR_NOMEM : 0;
+    return buf_failed(&id) ? ERR_NOMEM : 0;
 }
 
 static bool is_cluster_id(struct bytes text)

@@ -3,6 +3,7 @@
 
 #include "../connect/connect.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "common/feed.h"
 #include "cursor.h"
 #include "raftogram/v1/messaging.pb-c.h"
@@ -224,8 +225,7 @@ static int read_cursor(const struct request *request, struct cursor *out, bool *
         /* One that cannot be decoded is no cursor either, and is refused below. */
         last_id = http_decode_value(value, &argument) ? buf_bytes(&argument) : bytes_of_text("%");
     }
-    size_t size = strlen(CURSOR_ENDED);
-    *is_ended = last_id.size >= size && memcmp(last_id.data, CURSOR_ENDED, size) == 0;
+    *is_ended = bytes_has_prefix(last_id, bytes_of_text(CURSOR_ENDED));
     if (rc == 0 && last_id.size > 0 && !*is_ended) {
         rc = cursor_resume(out, last_id, fault);
     }
@@ -242,18 +242,12 @@ static bool read_encoding(const struct request *request, enum dispatch_page_form
 
 static ProtobufCMessage *create_query(const struct cursor *cursor, size_t channel)
 {
-    Raftogram__V1__SubscribeRequest *query = calloc(1, sizeof(*query));
-    if (query == NULL) {
-        return NULL;
-    }
-    raftogram__v1__subscribe_request__init(query);
+    Raftogram__V1__SubscribeRequest *query = client_new_request(DISPATCH_SUBSCRIBE);
     query->after_sequence = cursor->channels[channel].sequence;
     query->channel_id = strdup(cursor->channels[channel].channel_id);
     query->cluster_id = strdup(cursor->cluster_id);
     if (query->channel_id == NULL || query->cluster_id == NULL) {
-        free(query->channel_id);
-        free(query->cluster_id);
-        free(query);
+        protobuf_c_message_free_unpacked(&query->base, NULL);
         return NULL;
     }
     return &query->base;
@@ -262,11 +256,8 @@ static ProtobufCMessage *create_query(const struct cursor *cursor, size_t channe
 /* Takes ownership of the cursor. Errors: ERR_NOMEM. */
 static int begin(struct session *session, struct cursor *cursor, enum dispatch_page_format format)
 {
-    struct events *events = calloc(1, sizeof(*events) + cursor->count * sizeof(events->sources[0]));
-    if (events == NULL) {
-        cursor_finish(cursor);
-        return ERR_NOMEM;
-    }
+    struct events *events =
+        memory_new(sizeof(*events) + cursor->count * sizeof(events->sources[0]));
     events->session = session;
     events->cursor = *cursor;
     events->responder = (struct http1_responder){

@@ -9,14 +9,9 @@
 #define PAGE_BEGIN "{\"messages\":["
 #define MESSAGE_BEGIN "{\"sequence\":\""
 
-static bool begins_with(struct bytes text, const char *begin)
-{
-    return text.size >= strlen(begin) && memcmp(text.data, begin, strlen(begin)) == 0;
-}
-
 struct bytes split_begin(struct bytes page)
 {
-    CHECK(begins_with(page, PAGE_BEGIN));
+    CHECK(bytes_has_prefix(page, bytes_of_text(PAGE_BEGIN)));
     return (struct bytes){(const char *)page.data + strlen(PAGE_BEGIN),
                           page.size - strlen(PAGE_BEGIN)};
 }
@@ -45,7 +40,7 @@ bool split_next(struct bytes *rest, struct bytes *message, uint64_t *sequence)
     if (text[0] == ']') {
         return false;
     }
-    CHECK(begins_with(*rest, MESSAGE_BEGIN));
+    CHECK(bytes_has_prefix(*rest, bytes_of_text(MESSAGE_BEGIN)));
     size_t at = 0;
     size_t depth = 0;
     do {

@@ -93,14 +93,13 @@ static int parse_form(struct bytes body, json_t **root, const char **refusal)
                                     !http_find_argument(body, "payload_json", &value))) {
         return 0;
     }
-    struct buf decoded = {0};
+    SCOPED(buf) decoded = {};
     bool is_utf8 = true;
     int rc = 0;
     if (http_decode_value(value, &decoded)) {
         rc = buf_failed(&decoded) ? ERR_NOMEM : parse(buf_bytes(&decoded), root);
         is_utf8 = bytes_is_utf8(buf_bytes(&decoded));
     }
-    buf_finish(&decoded);
     /* curl -d 'payload={…}' leaves percent signs and ampersands as they are. */
     if (rc == 0 && *root == NULL && bytes_has_prefix(body, bytes_of_text("payload={"))) {
         rc = parse(after(body, "="), root);

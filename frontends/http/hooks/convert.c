@@ -163,13 +163,12 @@ static void take_part(json_t *rest, const char *shown, struct buf *part, struct 
         markup_end_line(text);
         buf_append_text(text, text->size > 0 ? "\n" : "");
         buf_append(text, part->data, part->size);
-        json_t *value = json_incref(json_object_get(rest, shown));
+        json_auto_t *value = json_incref(json_object_get(rest, shown));
         for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
             if (json_equal(json_object_get(rest, names[i]), value)) {
                 blank(rest, names[i], text);
             }
         }
-        json_decref(value);
         blank(rest, "title", text);
     }
     text->failed |= buf_failed(part);
@@ -183,7 +182,7 @@ static void convert_formats(json_t *root, struct hook_post *out)
     static const char *const names[] = {"text", "content"};
     struct buf *text = &out->text;
     SCOPED(buf) part = {};
-    json_t *rest = json_copy(root);
+    json_auto_t *rest = json_copy(root);
     text->failed |= rest == NULL;
     /* Alone, a list or an object there is other JSON. */
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
@@ -209,7 +208,6 @@ static void convert_formats(json_t *root, struct hook_post *out)
             markup_data(json_object_get(root, names[i]), text);
         }
     }
-    json_decref(rest);
 }
 
 static void convert_json(json_t *root, size_t text_bytes_max, struct hook_post *out)
@@ -299,7 +297,7 @@ static void drop_excess(size_t text_bytes_max, struct buf *text)
 int hook_convert(struct bytes body, enum hook_source source, size_t text_bytes_max,
                  struct hook_post *out)
 {
-    json_t *root = NULL;
+    json_auto_t *root = NULL;
     out->refusal = check_encoding(body);
     body = text_skip_bom(body);
     if (out->refusal == NULL && text_trim(body).size == 0) {
@@ -311,7 +309,6 @@ int hook_convert(struct bytes body, enum hook_source source, size_t text_bytes_m
     int rc = hook_body_parse(body, &root, &out->refusal);
     if (root != NULL) {
         convert(root, source, text_bytes_max, out);
-        json_decref(root);
     } else if (out->refusal == NULL && source != HOOK_SOURCE_ANY) {
         out->refusal = "the body is not JSON: for a text, use the path without its last part";
     } else if (rc == 0 && out->refusal == NULL) {

@@ -5,6 +5,7 @@
 #include "../connect/connect.h"
 #include "base/errors.h"
 #include "common/errand.h"
+#include "common/exchange.h"
 #include "convert.h"
 #include "raftogram/v1/hooks.pb-c.h"
 
@@ -51,7 +52,7 @@ static void refuse(const struct dispatch_status *status, struct answer *answer)
 {
     connect_answer_status(status, answer);
     answer->status = connect_route_status(status);
-    if (status->reason != NULL && strcmp(status->reason, "CHANNEL_ARCHIVED") == 0) {
+    if (client_has_reason(status, "CHANNEL_ARCHIVED")) {
         answer->status = 410; /* as in Slack */
     } else if (answer->status == 401) {
         answer->status = 403; /* the credential is the creator's, so the hook is paused */
@@ -240,11 +241,7 @@ static const struct client_call_kind call_kind = {
 /* Returns NULL without memory. */
 static ProtobufCMessage *make_message(const struct request *request)
 {
-    Raftogram__V1__PostToHookRequest *message = malloc(sizeof(*message));
-    if (message == NULL) {
-        return NULL;
-    }
-    raftogram__v1__post_to_hook_request__init(message);
+    Raftogram__V1__PostToHookRequest *message = client_new_request(DISPATCH_POST_TO_HOOK);
     enum hook_source source;
     if (set_field(&message->secret, read_path(request->path, &source)) &&
         set_field(&message->idempotency_key, find_idempotency_key(request->head))) {

@@ -52,20 +52,17 @@ static int write_document(const Google__Protobuf__FileDescriptorSet *set, const 
                           const char *path)
 {
     json_error_t error;
-    json_t *base = json_load_file(base_path, 0, &error);
+    json_auto_t *base = json_load_file(base_path, 0, &error);
     if (base == NULL) {
         fprintf(stderr, "%s:%d: %s\n", base_path, error.line, error.text);
         return -1;
     }
-    json_t *document = make_document(set);
-    int rc = json_object_update_recursive(document, base);
-    if (rc == 0) {
-        add_early_refusals(document);
-        rc = json_dump_file(document, path, JSON_INDENT(1) | JSON_SORT_KEYS);
+    json_auto_t *document = make_document(set);
+    if (json_object_update_recursive(document, base) != 0) {
+        return -1;
     }
-    json_decref(base);
-    json_decref(document);
-    return rc;
+    add_early_refusals(document);
+    return json_dump_file(document, path, JSON_INDENT(1) | JSON_SORT_KEYS);
 }
 
 int main(int argc, char **argv)

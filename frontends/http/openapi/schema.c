@@ -170,7 +170,7 @@ static void add_fields(json_t *schemas, const Google__Protobuf__FileDescriptorSe
 {
     const Google__Protobuf__DescriptorProto *message = file->message_type[number];
     json_t *properties = json_object();
-    json_t *required = json_array();
+    json_auto_t *required = json_array();
     for (size_t i = 0; i < message->n_field; i++) {
         const Field *field = message->field[i];
         const int32_t path[] = {FILE_MESSAGE, number, MESSAGE_FIELD, (int32_t)i};
@@ -204,7 +204,6 @@ static void add_fields(json_t *schemas, const Google__Protobuf__FileDescriptorSe
     if (json_array_size(required) > 0) {
         json_object_set(schema, "required", required);
     }
-    json_decref(required);
 }
 
 json_t *add_schema(json_t *schemas, const Google__Protobuf__FileDescriptorSet *set,
