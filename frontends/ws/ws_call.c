@@ -1,6 +1,7 @@
 /* Requests and their answers. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "common/jsonrpc_input.h"
 #include "common/params.h"
 #include "ws_internal.h"
@@ -51,22 +52,18 @@ void ws_append_error_data(struct buf *out, const struct dispatch_status *status)
 static void append_error(struct buf *out, const char *id, int code, const char *message,
                          const struct dispatch_status *status)
 {
-    struct buf data = {0};
+    SCOPED(buf) data = {};
     if (status != NULL) {
         ws_append_error_data(&data, status);
     }
     jsonrpc_append_error(out, id, code, message, status != NULL ? buf_text(&data) : NULL);
-    buf_finish(&data);
 }
 
 /* ---- batches ---- */
 
 static struct ws_batch *create_batch(struct ws *ws)
 {
-    struct ws_batch *batch = calloc(1, sizeof(*batch));
-    if (batch == NULL) {
-        return NULL;
-    }
+    struct ws_batch *batch = NEW(*batch);
     batch->ws = ws;
     batch->waiting = 1;
     list_init(&batch->held);
@@ -205,12 +202,11 @@ static void tag_result(struct ws_call *call, size_t begin)
 
 static void store_tag(struct ws_call *call)
 {
-    struct buf result = {0};
+    SCOPED(buf) result = {};
     client_call_append_json(&call->call, &result);
     if (!buf_failed(&result)) {
         (void)ws_make_tag(buf_bytes(&result), call->reply.tag);
     }
-    buf_finish(&result);
 }
 
 static size_t encode_answer(struct client_call *base)
@@ -247,7 +243,7 @@ static void release_check(struct ws_check *check)
     if (check == NULL || --check->waiting > 0) {
         return;
     }
-    struct buf result = {0};
+    SCOPED(buf) result = {};
     budget_release(check->reply.ws->session.host->memory, &check->claim);
     ws_check_append_result(&result, check);
     if (buf_failed(&result)) {
@@ -255,7 +251,6 @@ static void release_check(struct ws_check *check)
     } else {
         ws_reply_result(&check->reply, buf_bytes(&result));
     }
-    buf_finish(&result);
     free(check);
 }
 
@@ -374,17 +369,12 @@ static void start_read(struct ws_check *check, size_t index, json_t *params)
 static void check_reads(struct ws_reply *reply, const json_t *params)
 {
     struct ws *ws = reply->ws;
-    struct ws_check *check = NULL;
-    int rc = reply->batch == NULL ? ws_check_create(params, &check) : ERR_INVALID;
-    if (rc == ERR_INVALID) {
+    struct ws_check *check = reply->batch == NULL ? ws_check_create(params) : NULL;
+    if (check == NULL) {
         refuse_params(reply, NULL,
                       "invalid params: CheckReads needs a frame of its own, the method "
                       "ReadHistory, ReadThread or ReadRelated, an object of up to 256 bytes "
                       "in shared, and lists of one length from 1 to 100 in each");
-        return;
-    }
-    if (rc != 0) {
-        reply_overloaded(reply, "out of memory");
         return;
     }
     check->reply = *reply;
@@ -511,13 +501,12 @@ static void end_large(struct errand *errand)
 
 static void finish_message(struct ws *ws, struct jsonrpc_message *message, size_t bytes)
 {
-    bool is_large = bytes >= client_tree_bytes(ws->session.host, ERRAND_TEXT_BYTES_MIN);
-    struct large_message *large = is_large ? malloc(sizeof(*large)) : NULL;
-    if (large == NULL) {
+    if (bytes < client_tree_bytes(ws->session.host, ERRAND_TEXT_BYTES_MIN)) {
         jsonrpc_finish(message);
         budget_give(ws->session.host->memory, bytes);
         return;
     }
+    struct large_message *large = NEW(*large);
     *large = (struct large_message){.input = {.message = *message, .tree_bytes = bytes}, .ws = ws};
     large->input.errand = (struct errand){.run = free_tree, .done = end_large};
     client_session_ref(&ws->session);
@@ -552,16 +541,11 @@ static bool serve_parsed(struct ws *ws, int rc, struct jsonrpc_message message,
         ws_reply_error(&reply, fault->code, fault->message, NULL);
         return false;
     }
-    struct ws_batch *batch = rc == 0 && message.is_batch ? create_batch(ws) : NULL;
-    if (rc == 0 && message.is_batch && batch == NULL) {
-        jsonrpc_finish(&message);
-        rc = ERR_NOMEM;
-    }
     if (rc != 0) {
         ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
         return false;
     }
-    serve_requests(ws, &message, batch, 0, bytes);
+    serve_requests(ws, &message, message.is_batch ? create_batch(ws) : NULL, 0, bytes);
     return true;
 }
 
@@ -635,13 +619,8 @@ static void serve_large(struct errand *errand)
 
 void ws_serve_large_message(struct ws *ws)
 {
-    struct large_message *large = malloc(sizeof(*large));
-    ws->pause = large != NULL ? calloc(1, sizeof(*ws->pause)) : NULL;
-    if (ws->pause == NULL) {
-        free(large);
-        ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
-        return;
-    }
+    struct large_message *large = NEW(*large);
+    ws->pause = NEW(*ws->pause);
     large->ws = ws;
     large->input = (struct jsonrpc_input){
         .text = ws->message, .arriving_kind = NET_MESSAGES, .arriving_bytes = ws->message_bytes};

@@ -1,10 +1,9 @@
 /* The tags of results, and the request and the response of CheckReads. */
 #include "base/base64.h"
-#include "base/errors.h"
+#include "base/memory.h"
 #include "base/sha256.h"
 #include "ws_internal.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define SHARED_BYTES_MAX 256 /* they are decoded once for each read */
@@ -77,26 +76,22 @@ static bool is_checkable(const struct dispatch_method *method)
             method->id == DISPATCH_READ_RELATED);
 }
 
-int ws_check_create(const json_t *params, struct ws_check **out)
+struct ws_check *ws_check_create(const json_t *params)
 {
     const struct dispatch_method *method = dispatch_method_by_name(jsonrpc_text(params, "method"));
     const char *digest = jsonrpc_text(params, "digest");
     const size_t count = count_reads(json_object_get(params, "each"));
     if (!is_checkable(method) || count == 0 ||
         !is_small_object(json_object_get(params, "shared"))) {
-        return ERR_INVALID;
+        return NULL;
     }
-    struct ws_check *check = calloc(1, sizeof(*check) + count * WS_TAG_BYTES);
-    if (check == NULL) {
-        return ERR_NOMEM;
-    }
+    struct ws_check *check = memory_new(sizeof(*check) + count * WS_TAG_BYTES);
     check->method = method;
     check->count = count;
     if (strlen(digest) == WS_TAG_BYTES) {
         memcpy(check->held_digest, digest, WS_TAG_BYTES);
     }
-    *out = check;
-    return 0;
+    return check;
 }
 
 json_t *ws_check_make_params(const json_t *params, size_t index)

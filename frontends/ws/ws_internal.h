@@ -207,8 +207,8 @@ struct ws_check {
 
 /* False: no memory. */
 bool ws_make_tag(struct bytes result, char tag[WS_TAG_BYTES]);
-/* The caller frees `*out`. Errors: ERR_INVALID, ERR_NOMEM. */
-int ws_check_create(const json_t *params, struct ws_check **out);
+/* The caller frees it. NULL: the params are invalid. */
+struct ws_check *ws_check_create(const json_t *params);
 /* Returns the params of one read, which the caller releases. NULL: no memory. */
 json_t *ws_check_make_params(const json_t *params, size_t index);
 void ws_check_append_result(struct buf *out, const struct ws_check *check);

@@ -2,12 +2,12 @@
  * shown none in its handshake has WS_LOGIN_WAIT_NS for it, and may do nothing else until then
  * but get a token with Register or Login. */
 #include "base/cluster_time.h"
+#include "base/memory.h"
 #include "common/exchange.h"
 #include "ws_internal.h"
 #include "json/json.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define EXPIRING_MS INT64_C(60000) /* the client is told so long before the end */
@@ -243,14 +243,11 @@ void ws_authenticate(struct ws_reply *reply, const json_t *params)
         .is_private = ws->session.is_private,
     };
     struct principal *earlier = dispatch_keep_principal(ws->session.caller.principal);
-    struct ws_pause *pause = calloc(1, sizeof(*pause));
-    client_set_overloaded(&status, "out of memory");
-    if (pause != NULL && !client_login(&ws->session, &credential, &status)) {
-        *pause = (struct ws_pause){.reply = *reply, .earlier = earlier};
-        ws->pause = pause;
+    if (!client_login(&ws->session, &credential, &status)) {
+        ws->pause = NEW(*ws->pause);
+        *ws->pause = (struct ws_pause){.reply = *reply, .earlier = earlier};
         return;
     }
-    free(pause);
     end_authenticate(reply, &status, earlier);
     ws_set_timer(ws);
 }

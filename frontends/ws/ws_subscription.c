@@ -106,7 +106,7 @@ static void on_opened(struct feed_source *source)
 {
     struct ws_subscription *subscription = subscription_of(source);
     struct ws_batch *batch = subscription->reply.batch;
-    struct buf result = {0};
+    SCOPED(buf) result = {};
     append_id(&result, subscription);
     if (!subscription->is_watcher) {
         buf_append_text(&result, ",\"channelId\":");
@@ -116,7 +116,6 @@ static void on_opened(struct feed_source *source)
     }
     buf_append_byte(&result, '}');
     ws_reply_result(&subscription->reply, buf_bytes(&result));
-    buf_finish(&result);
     if (batch != NULL) {
         list_push_back(&batch->held, &subscription->held_link);
     }
