@@ -1,6 +1,7 @@
 /* grpc.reflection.v1 and v1alpha. They differ in their package only, so that the messages of v1
  * serve both. One request at a time is answered. The next is read after the answer was sent. */
 #include "base/errors.h"
+#include "base/proto_builder.h"
 #include "base/unconst.h"
 #include "grpc/reflection/v1/reflection.pb-c.h"
 #include "grpc_internal.h"
@@ -8,7 +9,6 @@
 #include <string.h>
 
 #define REQUEST(name) GRPC__REFLECTION__V1__SERVER_REFLECTION_REQUEST__MESSAGE_REQUEST_##name
-#define RESPONSE(name) GRPC__REFLECTION__V1__SERVER_REFLECTION_RESPONSE__MESSAGE_RESPONSE_##name
 
 static const char *const served[] = {
     "grpc.health.v1.Health",
@@ -24,56 +24,38 @@ static const char *const served[] = {
     "raftogram.v1.Messenger",
 };
 
-#define SERVED_COUNT (sizeof(served) / sizeof(served[0]))
-
-/* The parts that an answer may refer to. */
 struct answer {
     Grpc__Reflection__V1__ServerReflectionResponse response;
-    Grpc__Reflection__V1__ErrorResponse error;
-    Grpc__Reflection__V1__FileDescriptorResponse files;
-    Grpc__Reflection__V1__ExtensionNumberResponse extensions;
-    Grpc__Reflection__V1__ListServiceResponse list;
-    Grpc__Reflection__V1__ServiceResponse services[SERVED_COUNT];
-    Grpc__Reflection__V1__ServiceResponse *service_list[SERVED_COUNT];
-    ProtobufCBinaryData encoded[DESCRIPTOR_FILES_MAX];
+    struct arena *arena;
 };
 
 static void answer_error(struct answer *answer, int code, const char *text)
 {
-    grpc__reflection__v1__error_response__init(&answer->error);
-    answer->error.error_code = code;
-    answer->error.error_message = unconst(text);
-    answer->response.message_response_case = RESPONSE(ERROR_RESPONSE);
-    answer->response.error_response = &answer->error;
+    Grpc__Reflection__V1__ErrorResponse *error =
+        PROTO_SET(answer->arena, &answer->response, error_response);
+    error->error_code = code;
+    error->error_message = unconst(text);
 }
 
 static void answer_files(struct answer *answer, const struct descriptor_set *set, size_t file)
 {
     struct bytes files[DESCRIPTOR_FILES_MAX];
     size_t count = descriptor_set_closure(set, file, files);
+    Grpc__Reflection__V1__FileDescriptorResponse *list =
+        PROTO_SET(answer->arena, &answer->response, file_descriptor_response);
     for (size_t i = 0; i < count; i++) {
-        answer->encoded[i].data = unconst(files[i].data);
-        answer->encoded[i].len = files[i].size;
+        const ProtobufCBinaryData encoded = {files[i].size, unconst(files[i].data)};
+        PROTO_ADD_VALUE(answer->arena, list, file_descriptor_proto, encoded);
     }
-    grpc__reflection__v1__file_descriptor_response__init(&answer->files);
-    answer->files.n_file_descriptor_proto = count;
-    answer->files.file_descriptor_proto = answer->encoded;
-    answer->response.message_response_case = RESPONSE(FILE_DESCRIPTOR_RESPONSE);
-    answer->response.file_descriptor_response = &answer->files;
 }
 
 static void answer_services(struct answer *answer)
 {
-    for (size_t i = 0; i < SERVED_COUNT; i++) {
-        grpc__reflection__v1__service_response__init(&answer->services[i]);
-        answer->services[i].name = unconst(served[i]);
-        answer->service_list[i] = &answer->services[i];
+    Grpc__Reflection__V1__ListServiceResponse *list =
+        PROTO_SET(answer->arena, &answer->response, list_services_response);
+    for (size_t i = 0; i < sizeof(served) / sizeof(served[0]); i++) {
+        PROTO_ADD(answer->arena, list, service)->name = unconst(served[i]);
     }
-    grpc__reflection__v1__list_service_response__init(&answer->list);
-    answer->list.n_service = SERVED_COUNT;
-    answer->list.service = answer->service_list;
-    answer->response.message_response_case = RESPONSE(LIST_SERVICES_RESPONSE);
-    answer->response.list_services_response = &answer->list;
 }
 
 /* proto3 has no extensions, so no type here has any. */
@@ -85,10 +67,8 @@ static void answer_no_extensions(struct answer *answer, const struct descriptor_
         answer_error(answer, DISPATCH_NOT_FOUND, "unknown type");
         return;
     }
-    grpc__reflection__v1__extension_number_response__init(&answer->extensions);
-    answer->extensions.base_type_name = type;
-    answer->response.message_response_case = RESPONSE(ALL_EXTENSION_NUMBERS_RESPONSE);
-    answer->response.all_extension_numbers_response = &answer->extensions;
+    PROTO_SET(answer->arena, &answer->response, all_extension_numbers_response)->base_type_name =
+        type;
 }
 
 static void make_answer(const struct descriptor_set *set,
@@ -132,7 +112,8 @@ static void make_answer(const struct descriptor_set *set,
 
 static void run(struct call *call, ProtobufCMessage *message)
 {
-    struct answer answer;
+    SCOPED(arena) arena = {};
+    struct answer answer = {.arena = &arena};
     make_answer(&call->frontend->descriptors,
                 (Grpc__Reflection__V1__ServerReflectionRequest *)message, &answer);
     if (call_send(call, &answer.response.base) == ERR_NOMEM) {
