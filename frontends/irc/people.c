@@ -29,7 +29,7 @@ struct search {
     irc_step *reply;
     size_t count;
     size_t capacity;
-    struct person people[];
+    struct person people[] __attribute__((counted_by(capacity)));
 };
 
 static_assert(sizeof(struct search) + PEOPLE_MAX * sizeof(struct person) <= MEMORY_SMALL_BYTES_MAX);

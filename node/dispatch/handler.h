@@ -98,7 +98,7 @@ struct work {
     bool is_privileged;   /* it uses `manage` or `access` of `conversations`, and is audited */
     bool is_stranger;     /* the caller is in no private channel, so only roles count */
     bool may_lack_claims; /* its command has no claims, as no posting policy was known */
-    void *progress;       /* state of a read in slices, which frees it; NULL: not begun */
+    void *progress;       /* the handler's state between its steps; NULL at first */
     bool has_item;        /* the error is about one message of a batch */
     uint32_t item;        /* that message's position */
     uint64_t begin_ns;    /* when the call began, for slow.c */
@@ -119,7 +119,8 @@ struct work {
     bool has_failed;          /* audit it as failed, although its status is OK */
     uint64_t *chain_as_of;    /* see dispatch_submit_in_chain(); may be NULL */
     unsigned tries;           /* retries so far, as after a change of the account */
-    struct catch_up catch_up; /* waits for this node to catch up before a retry */
+    struct catch_up catch_up; /* for work_catch_up(), and before a retry */
+    void (*caught_up)(struct work *work);
 };
 
 /* ---- rows ---- */
@@ -329,8 +330,11 @@ void work_respond_empty(struct work *work);
 /* The prepare() of a read that has no fields to check. */
 bool work_prepare_read(struct work *work);
 /* Keeps something between the steps of the call as work->kept, and destroys what was kept before.
- * `destroy` runs when the call has ended. `kept` may be NULL. */
+ * `destroy` runs when the call has ended. Both may be NULL, and `kept` may be in the arena. */
 void work_keep(struct work *work, void *kept, void (*destroy)(void *kept));
+/* Runs `then` on a reader thread once this node has applied every acknowledged write. If the node
+ * cannot catch up, it ends the call instead. */
+void work_catch_up(struct work *work, void (*then)(struct work *work));
 /* The prepare() of a streaming method: rejects a unary call of it. */
 bool work_refuse_unary(struct work *work);
 /* Ends the call with the status of its request, which was not NODE_OK. */

@@ -187,24 +187,6 @@ bool accounts_encode(struct account_work *task)
     return work_prepare_encoded(task->work);
 }
 
-void accounts_catch_up(struct work *work, struct catch_up *catch_up)
-{
-    if (!catch_up_await(work->dispatch, catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
-}
-
-bool accounts_has_caught_up(struct work *work, const struct dispatch_status *status)
-{
-    if (status->code == DISPATCH_OK) {
-        return true;
-    }
-    work->call->status = *status;
-    dispatch_finish_work(work, NULL);
-    return false;
-}
-
 /* ---- results ---- */
 
 void accounts_respond_empty(struct work *work)

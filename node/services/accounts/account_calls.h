@@ -2,7 +2,6 @@
 #ifndef RAFTOGRAM_SERVICES_ACCOUNT_CALLS_H
 #define RAFTOGRAM_SERVICES_ACCOUNT_CALLS_H
 
-#include "dispatch/access/catch_up.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_fields.h"
 #include "dispatch/login/passwords.h"
@@ -47,11 +46,11 @@ struct account_work {
     char reset_id[ACCOUNT_ID_BYTES_MAX + 1]; /* whose password an invite resets */
     const char *own_password;                /* these two: see accounts_verify_own() */
     void (*then)(struct work *work, struct bytes verified);
-    char login[ACCOUNT_EMAIL_BYTES_MAX];     /* what a login by address counts as */
-    char email[ACCOUNT_EMAIL_BYTES_MAX + 1]; /* to which an invite is mailed */
-    bool is_unclaimed;                       /* the account of that invite */
-    struct mail *notice;                     /* for the address that an invite replaces */
-    struct catch_up catch_up;
+    char login[ACCOUNT_EMAIL_BYTES_MAX];      /* what a login by address counts as */
+    char email[ACCOUNT_EMAIL_BYTES_MAX + 1];  /* to which an invite is mailed */
+    bool is_unclaimed;                        /* the account of that invite */
+    struct mail *notice;                      /* for the address that an invite replaces */
+    void (*check)(struct account_work *task); /* of a password, once this node has caught up */
     struct password_job job;
     Raftogram__V1__User *user; /* these two: see accounts_respond_with() */
     void (*respond)(struct work *work, Raftogram__V1__User *user);
@@ -92,11 +91,6 @@ accounts_take_invited_channels(struct account_work *task,
                                const Raftogram__V1__CreateInviteRequest *request);
 /* Encodes the change as the request's command. */
 [[nodiscard]] bool accounts_encode(struct account_work *task);
-
-/* For work->start: has `catch_up->done` run when this node has caught up, or ends the call. */
-void accounts_catch_up(struct work *work, struct catch_up *catch_up);
-/* For that done(). False: the node could not catch up, and the call has been ended. */
-[[nodiscard]] bool accounts_has_caught_up(struct work *work, const struct dispatch_status *status);
 
 /* For a row's `event`: true if the command is this operation. The account that it names is the
  * target; without one, the event is left to apply. */

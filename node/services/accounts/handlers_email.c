@@ -18,7 +18,6 @@
 struct address_work {
     struct work *work;
     char code[AUTH_SECRET_BYTES_MAX + 1 + ACCOUNT_ID_BYTES_MAX];
-    struct catch_up catch_up;
     struct mail *notice; /* for the former address */
 };
 
@@ -164,14 +163,10 @@ static int foresee(struct address_work *task, const struct mail_change *change,
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
-static void confirm_check(struct catch_up *catch_up, const struct dispatch_status *status)
+static void confirm_check(struct work *work)
 {
-    struct address_work *task = CONTAINER_OF(catch_up, struct address_work, catch_up);
-    struct work *work = task->work;
+    struct address_work *task = work->kept;
     const Raftogram__V1__ConfirmEmailRequest *request = (const void *)work->call->request;
-    if (!accounts_has_caught_up(work, status)) {
-        return;
-    }
     const struct bytes code = text_trim(bytes_of_text(request->code));
     const char *end = (const char *)code.data + code.size;
     const char *dot = memchr(code.data, '.', code.size);
@@ -200,9 +195,8 @@ static void confirm_check(struct catch_up *catch_up, const struct dispatch_statu
 
 static void confirm_start(struct work *work)
 {
-    struct address_work *task = begin(work);
-    task->catch_up.done = confirm_check;
-    accounts_catch_up(work, &task->catch_up);
+    begin(work);
+    work_catch_up(work, confirm_check);
 }
 
 static bool confirm_prepare(struct work *work)

@@ -194,13 +194,9 @@ static void submit_membership(struct account_work *task)
     }
 }
 
-static void begin_survey(struct catch_up *catch_up, const struct dispatch_status *status)
+static void begin_survey(struct work *work)
 {
-    struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
-    struct work *work = task->work;
-    if (!accounts_has_caught_up(work, status)) {
-        return;
-    }
+    struct account_work *task = accounts_work_of(work);
     if ((task->change.options & ACCOUNT_WITH_GUEST) == 0) {
         submit_membership(task);
         return;
@@ -217,8 +213,7 @@ static void begin_survey(struct catch_up *catch_up, const struct dispatch_status
 /* Apply knows no roles, so the command names the channels that a new guest may read. */
 static void set_guest_start(struct work *work)
 {
-    accounts_work_of(work)->catch_up.done = begin_survey;
-    accounts_catch_up(work, &accounts_work_of(work)->catch_up);
+    work_catch_up(work, begin_survey);
 }
 
 static bool set_guest_prepare(struct work *work)

@@ -90,17 +90,15 @@ static void queue_password(struct account_work *task)
     }
 }
 
-static void queue_when_caught_up(struct catch_up *catch_up, const struct dispatch_status *status)
+static void run_check(struct work *work)
 {
-    struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
-    if (accounts_has_caught_up(task->work, status)) {
-        queue_password(task);
-    }
+    struct account_work *task = accounts_work_of(work);
+    task->check(task);
 }
 
 static void start(struct work *work)
 {
-    accounts_catch_up(work, &accounts_work_of(work)->catch_up);
+    work_catch_up(work, run_check);
 }
 
 /* A caller that has given up in the queue costs no hash, and gets no session. */
@@ -264,14 +262,10 @@ static bool check_unclaimed(struct account_work *task)
 }
 
 /* The code comes first: without one, nobody learns which ids exist or makes the node hash. */
-static void register_check(struct catch_up *catch_up, const struct dispatch_status *status)
+static void register_check(struct account_work *task)
 {
-    struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
     struct work *work = task->work;
     const Raftogram__V1__RegisterRequest *request = (const void *)work->call->request;
-    if (!accounts_has_caught_up(work, status)) {
-        return;
-    }
     bool is_reset = false;
     int rc = check_code(task, &is_reset);
     if (rc == ERR_NOT_FOUND) {
@@ -313,7 +307,7 @@ static bool register_prepare(struct work *work)
     }
     auth_digest(text_trim(bytes_of_text(request->code)), task->proof);
     task->change.proof = (struct bytes){task->proof, sizeof(task->proof)};
-    task->catch_up.done = register_check;
+    task->check = register_check;
     work->start = start;
     task->job.run = register_hash;
     return take_session(task);
@@ -347,12 +341,8 @@ static void login_verify(struct password_job *job)
 
 /* Failures count for the account. Those of any other address count for its lower-case form, so
  * that they add up alike. */
-static void login_find_address(struct catch_up *catch_up, const struct dispatch_status *status)
+static void login_find_address(struct account_work *task)
 {
-    struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
-    if (!accounts_has_caught_up(task->work, status)) {
-        return;
-    }
     SCOPED(buf) memory = {};
     struct account account;
     const int rc =
@@ -378,12 +368,12 @@ static bool login_prepare(struct work *work)
         return false;
     }
     task->change.user_id = bytes_of_text(request->user_id);
-    task->catch_up.done = queue_when_caught_up;
+    task->check = queue_password;
     work->start = start;
     task->job.run = login_verify;
     if (accounts_is_email(text_trim(task->change.user_id))) {
         task->change.user_id = text_trim(task->change.user_id);
-        task->catch_up.done = login_find_address;
+        task->check = login_find_address;
         return take_session(task);
     }
     return check_attempts(task) && take_session(task);
@@ -402,11 +392,10 @@ static void change_password_hash(struct password_job *job)
 }
 
 /* The caller's token may have ended meanwhile, and must then not be able to try passwords. */
-static void check_own_password(struct catch_up *catch_up, const struct dispatch_status *status)
+static void check_own_password(struct account_work *task)
 {
-    struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
     struct work *work = task->work;
-    if (!accounts_has_caught_up(work, status) || !work_confirm_caller(work)) {
+    if (!work_confirm_caller(work)) {
         return;
     }
     SCOPED(buf) memory = {};
@@ -445,7 +434,7 @@ static bool change_password_prepare(struct work *work)
     if (caller->standing.token_kind != 0) {
         task->change.token = (struct bytes){caller->token, sizeof(caller->token)};
     }
-    task->catch_up.done = check_own_password;
+    task->check = check_own_password;
     work->start = start;
     task->job.run = change_password_hash;
     return check_attempts(task);
@@ -491,7 +480,7 @@ static bool connect_identity_prepare(struct work *work)
         return accounts_forbid(work, "only a session can connect single sign-on: log in with the "
                                      "password first");
     }
-    task->catch_up.done = check_own_password;
+    task->check = check_own_password;
     work->start = start;
     task->job.run = connect_identity_verify;
     return check_attempts(task) && take_ticket(task);
@@ -527,7 +516,7 @@ bool accounts_verify_own(struct work *work, const char *password,
     }
     task->own_password = password;
     task->then = then;
-    task->catch_up.done = check_own_password;
+    task->check = check_own_password;
     work->start = start;
     task->job.run = own_password_verify;
     return check_attempts(task);

@@ -26,7 +26,7 @@
 /* An invite lasts while its creator's account is an admin, which a bearer JWT does not make it. */
 static void create_invite_check(struct catch_up *catch_up, const struct dispatch_status *status)
 {
-    struct account_work *task = CONTAINER_OF(catch_up, struct account_work, catch_up);
+    struct account_work *task = accounts_work_of(CONTAINER_OF(catch_up, struct work, catch_up));
     SCOPED(buf) memory = {};
     struct account account;
     (void)status; /* the command then fails as well */
@@ -51,8 +51,11 @@ static void create_invite_start(struct work *work)
         work_submit(work);
         return;
     }
-    accounts_work_of(work)->catch_up.done = create_invite_check;
-    accounts_catch_up(work, &accounts_work_of(work)->catch_up);
+    work->catch_up.done = create_invite_check;
+    if (!catch_up_await(work->dispatch, &work->catch_up)) {
+        work->request.outcome = NODE_OVERLOADED;
+        work_finish_with_outcome(work);
+    }
 }
 
 static bool take_email(struct account_work *task, const Raftogram__V1__CreateInviteRequest *request)

@@ -118,25 +118,17 @@ static bool prepare_removal(struct work *work)
                                 });
 }
 
-static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status *status)
+static void on_caught_up(struct work *work)
 {
-    struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
     const bool is_addition = work->call->method->id == DISPATCH_ADD_CHANNEL_MEMBERS;
-    if (status->code != DISPATCH_OK) {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
-    } else if (is_addition ? prepare_addition(work) : prepare_removal(work)) {
+    if (is_addition ? prepare_addition(work) : prepare_removal(work)) {
         work_submit(work);
     }
 }
 
 static void start_change(struct work *work)
 {
-    work->catch_up.done = on_caught_up;
-    if (!catch_up_await(work->dispatch, &work->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    work_catch_up(work, on_caught_up);
 }
 
 bool attention_prepare_addition(struct work *work)

@@ -102,25 +102,15 @@ static void check_element(struct reader_job *job, struct reader *reader)
     json_decref(search.layout);
 }
 
-static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status *status)
+static void on_caught_up(struct work *work)
 {
-    struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
-    if (status->code == DISPATCH_OK) {
-        work_post(work, check_element);
-    } else {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
-    }
+    work_post(work, check_element);
 }
 
 static void use_element_start(struct work *work)
 {
     work->progress = NULL;
-    work->catch_up.done = on_caught_up;
-    if (!catch_up_await(work->dispatch, &work->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    work_catch_up(work, on_caught_up);
 }
 
 static bool use_element_prepare(struct work *work)

@@ -44,15 +44,9 @@ static void encode(struct work *work, struct bytes former)
     work->command.failed |= buf_failed(&ids) || buf_failed(&public_ids) || buf_failed(&value);
 }
 
-static void propose(struct catch_up *catch_up, const struct dispatch_status *status)
+static void propose(struct work *work)
 {
-    struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
     const Raftogram__V1__SetGroupChannelsRequest *request = (const void *)work->call->request;
-    if (status->code != DISPATCH_OK) {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
-        return;
-    }
     SCOPED(buf) former = {};
     const struct record_key key =
         RECORD_KEY(group_channels_record, bytes_of_text(request->group_id));
@@ -68,11 +62,7 @@ static void propose(struct catch_up *catch_up, const struct dispatch_status *sta
 
 static void start(struct work *work)
 {
-    work->catch_up.done = propose;
-    if (!catch_up_await(work->dispatch, &work->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    work_catch_up(work, propose);
 }
 
 static bool prepare(struct work *work)

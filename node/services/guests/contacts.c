@@ -238,15 +238,12 @@ static void run_check(struct reader_job *job, struct reader *reader)
     }
 }
 
-static void begin_check(struct catch_up *catch_up, const struct dispatch_status *status)
+static void begin_check(struct work *work)
 {
-    struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
-    if (status->code != DISPATCH_OK) {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
-    } else if (!work_confirm_caller(work)) {
+    if (!work_confirm_caller(work)) {
         return;
-    } else if (principal_is_guest(work->call->caller.principal)) {
+    }
+    if (principal_is_guest(work->call->caller.principal)) {
         work_post(work, run_check);
     } else {
         work_submit(work);
@@ -260,9 +257,5 @@ void contacts_submit_for(struct work *work, char *const *ids, size_t count)
     for (; check->count < count; check->count++) {
         check->ids[check->count] = ids[check->count];
     }
-    work->catch_up.done = begin_check;
-    if (!catch_up_await(work->dispatch, &work->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    work_catch_up(work, begin_check);
 }

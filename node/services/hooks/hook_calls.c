@@ -4,14 +4,10 @@
 #include "base/errors.h"
 #include "dispatch/access/sender_claims.h"
 
-static void start_again(struct catch_up *catch_up, const struct dispatch_status *status)
+static void start_again(struct work *work)
 {
-    struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
     /* A sender gives up at a 404, but tries again while there is no leader. */
-    if (status->code != DISPATCH_OK) {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
-    } else if (work_identify_caller(work)) {
+    if (work_identify_caller(work)) {
         const struct node_request *before = &work->request;
         work->request = (struct node_request){.deadline_ns = before->deadline_ns,
                                               .may_forward = before->may_forward,
@@ -29,11 +25,7 @@ bool hook_call_look_again(struct work *work, int error)
         return false;
     }
     work->tries++;
-    work->catch_up.done = start_again;
-    if (!catch_up_await(work->dispatch, &work->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    work_catch_up(work, start_again);
     return true;
 }
 

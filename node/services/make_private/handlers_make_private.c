@@ -275,16 +275,10 @@ static bool check_read(struct work *work, struct moving *moving)
     return false;
 }
 
-static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status *status)
+static void on_caught_up(struct work *work)
 {
-    struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
     const Raftogram__V1__MakeChannelPrivateRequest *request = (const void *)work->call->request;
     struct moving *moving = work->kept;
-    if (status->code != DISPATCH_OK) {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
-        return;
-    }
     moving->change.operation = MOVE_CHANNEL;
     moving->change.channel_id = bytes_of_text(request->channel_id);
     moving->claims = sender_claims_on(work, moving->change.channel_id);
@@ -297,11 +291,7 @@ static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status
 static void start(struct work *work)
 {
     work_keep(work, ARENA_NEW(&work->arena, struct moving), finish_moving);
-    work->catch_up.done = on_caught_up;
-    if (!catch_up_await(work->dispatch, &work->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    work_catch_up(work, on_caught_up);
 }
 
 static bool prepare(struct work *work)

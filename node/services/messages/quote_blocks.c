@@ -22,7 +22,7 @@ struct quote_block {
     struct quote_block_key key;
     uint32_t unimported_count;
     uint32_t count;
-    struct quote quotes[];
+    struct quote quotes[] __attribute__((counted_by(count)));
 };
 
 static size_t block_bytes(size_t quote_count)

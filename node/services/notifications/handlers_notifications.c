@@ -221,14 +221,8 @@ static int check_stop(struct dispatch *dispatch, const struct stop_code *code,
     return rc;
 }
 
-static void stop_caught_up(struct catch_up *catch_up, const struct dispatch_status *status)
+static void stop_caught_up(struct work *work)
 {
-    struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
-    if (status->code != DISPATCH_OK) {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
-        return;
-    }
     const Raftogram__V1__StopMailRequest *request = (const void *)work->call->request;
     uint8_t proof[ACCOUNT_KEY_BYTES];
     struct stop_code code = {0};
@@ -252,11 +246,7 @@ static void stop_caught_up(struct catch_up *catch_up, const struct dispatch_stat
 
 static void stop_start(struct work *work)
 {
-    work->catch_up.done = stop_caught_up;
-    if (!catch_up_await(work->dispatch, &work->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    work_catch_up(work, stop_caught_up);
 }
 
 static bool stop_prepare(struct work *work)

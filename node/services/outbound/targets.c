@@ -16,7 +16,7 @@ struct outbound_targets {
     atomic_uint references;
     struct buf ca;
     size_t host_count;
-    struct address hosts[];
+    struct address hosts[] __attribute__((counted_by(host_count)));
 };
 
 int outbound_targets_create(const struct address *hosts, size_t host_count, const char *ca_file,

@@ -47,19 +47,13 @@ static int find_identities(struct chat *chat, struct bytes user_id, struct buf *
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
-static void submit(struct catch_up *catch_up, const struct dispatch_status *status)
+static void submit(struct work *work)
 {
-    struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
     const Raftogram__V1__EraseUserRequest *request = (const void *)work->call->request;
     struct erasure_change change = {.operation = ERASURE_BEGIN,
                                     .user_id = bytes_of_text(request->user_id),
                                     .has_messages = request->erase_messages != 0};
     SCOPED(buf) identities = {};
-    if (status->code != DISPATCH_OK) {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
-        return;
-    }
     int rc = find_identities(work->dispatch->chat, change.user_id, &identities);
     change.items = buf_bytes(&identities);
     erasure_append_command(&change, &work->command);
@@ -72,11 +66,7 @@ static void submit(struct catch_up *catch_up, const struct dispatch_status *stat
 
 static void erase_start(struct work *work)
 {
-    work->catch_up.done = submit;
-    if (!catch_up_await(work->dispatch, &work->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    work_catch_up(work, submit);
 }
 
 static bool erase_prepare(struct work *work)

@@ -184,25 +184,15 @@ static void stop_on_reader(struct reader_job *job, struct reader *reader)
     }
 }
 
-static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status *status)
+static void on_caught_up(struct work *work)
 {
-    struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
-    if (status->code == DISPATCH_OK) {
-        work_post(work, stop_on_reader);
-    } else {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
-    }
+    work_post(work, stop_on_reader);
 }
 
 /* The final text needs every piece that any node has acknowledged. */
 static void stop_start(struct work *work)
 {
-    work->catch_up.done = on_caught_up;
-    if (!catch_up_await(work->dispatch, &work->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    work_catch_up(work, on_caught_up);
 }
 
 static bool stop_prepare(struct work *work)

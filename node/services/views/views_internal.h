@@ -64,7 +64,6 @@ bool views_fail(struct work *work, int rc, enum command_outcome missing);
 
 /* It lasts as work->kept. */
 struct view_write {
-    struct catch_up catch_up;
     struct work *work;
     bool (*plan)(struct view_write *write);
     struct view_change change;

@@ -33,15 +33,9 @@ static void plan_and_submit(struct reader_job *job, struct reader *reader)
     }
 }
 
-static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status *status)
+static void on_caught_up(struct work *work)
 {
-    struct work *work = CONTAINER_OF(catch_up, struct view_write, catch_up)->work;
-    if (status->code == DISPATCH_OK) {
-        work_post(work, plan_and_submit);
-    } else {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
-    }
+    work_post(work, plan_and_submit);
 }
 
 void views_start_write(struct work *work, bool (*plan)(struct view_write *write))
@@ -49,10 +43,6 @@ void views_start_write(struct work *work, bool (*plan)(struct view_write *write)
     struct view_write *write = NEW(struct view_write);
     write->work = work;
     write->plan = plan;
-    write->catch_up.done = on_caught_up;
     work_keep(work, write, destroy_write);
-    if (!catch_up_await(work->dispatch, &write->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    work_catch_up(work, on_caught_up);
 }
