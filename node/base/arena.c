@@ -16,7 +16,7 @@ struct arena_block {
     alignas(max_align_t) uint8_t data[] __attribute__((counted_by(capacity)));
 };
 
-static constexpr size_t BLOCK_BYTES_MIN = 2 << 10;
+static constexpr size_t BLOCK_BYTES_MIN = 1000; /* within the fastest size class of malloc */
 static constexpr size_t BLOCK_BYTES_MAX = MEMORY_SMALL_BYTES_MAX - sizeof(struct arena_block);
 
 void arena_finish(struct arena *arena)
