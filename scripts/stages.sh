@@ -85,11 +85,6 @@ prepare_tsan() {
 
 # The unit tests with threads, then the daemon with several event loops.
 stage_tsan() {
-    # The runtime cannot place its shadow when the kernel randomises addresses widely.
-    if setarch -R true 2>/dev/null; then
-        ctest() { setarch -R ctest "$@"; }
-        node() { setarch -R node "$@"; }
-    fi
     export TSAN_OPTIONS="suppressions=$PWD/tests/lib/tsan.supp halt_on_error=1"
     run_ctest "$BUILD_TSAN" -L '^threads$'
     TSAN_OPTIONS+=" ignore_noninstrumented_modules=1"
