@@ -26,9 +26,7 @@ static const char *kind_name(Raftogram__V1__TokenKind kind)
 
 static void print_tokens(const Raftogram__V1__ListTokensResponse *response)
 {
-    static const char *const headers[] = {"ID",   "KIND",    "CREATED", "EXPIRES",
-                                          "USED", "CURRENT", "NAME"};
-    struct table table = {.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
+    SCOPED(table) table = TABLE("ID", "KIND", "CREATED", "EXPIRES", "USED", "CURRENT", "NAME");
     for (size_t i = 0; i < response->n_tokens; i++) {
         const Raftogram__V1__Token *token = response->tokens[i];
         char time[ACCOUNTS_TIME_BYTES];
@@ -43,7 +41,6 @@ static void print_tokens(const Raftogram__V1__ListTokensResponse *response)
         table_add_text(&table, token->name[0] != '\0' ? token->name : token->device);
     }
     table_print(&table);
-    table_finish(&table);
 }
 
 static int list(struct cluster *cluster, const struct arguments *arguments)
@@ -51,16 +48,9 @@ static int list(struct cluster *cluster, const struct arguments *arguments)
     const char *user_id = arguments->operands[1];
     Raftogram__V1__ListTokensRequest request = RAFTOGRAM__V1__LIST_TOKENS_REQUEST__INIT;
     request.user_id = field_of_text(user_id);
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("ListTokens"),
-        .what = user_id != NULL ? "user" : NULL,
-        .name = user_id,
-        .request = &request.base,
-        .response = &raftogram__v1__list_tokens_response__descriptor,
-    };
-    ProtobufCMessage *response;
-    int code = cluster_call(cluster, &call, &response);
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_READ, "ListTokens", &request.base, &response,
+                            .what = user_id != NULL ? "user" : NULL, .name = user_id);
     if (code != 0) {
         return code;
     }
@@ -69,7 +59,6 @@ static int list(struct cluster *cluster, const struct arguments *arguments)
     } else {
         print_tokens((const void *)response);
     }
-    protobuf_c_message_free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -85,16 +74,9 @@ static int create(struct cluster *cluster, const struct arguments *arguments)
     request.name = arguments->operands[1];
     request.user_id = field_of_text(bot);
     request.ttl_ms = arguments->ttl_ms;
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = ACCOUNTS_PATH("CreateToken"),
-        .what = bot != NULL ? "user" : NULL,
-        .name = bot,
-        .request = &request.base,
-        .response = &raftogram__v1__create_token_response__descriptor,
-    };
-    Raftogram__V1__CreateTokenResponse *response;
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__CreateTokenResponse *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_ONCE, "CreateToken", &request.base, &response,
+                            .what = bot != NULL ? "user" : NULL, .name = bot);
     if (code != 0) {
         return code;
     }
@@ -104,7 +86,6 @@ static int create(struct cluster *cluster, const struct arguments *arguments)
         accounts_say(stdout, "%s", response->token);
         accounts_say(stderr, "The token is shown only once. Its id is %s.", response->token_id);
     }
-    protobuf_c_message_free_unpacked(&response->base, NULL);
     return EXIT_DONE;
 }
 
@@ -134,25 +115,13 @@ static int revoke_token(struct cluster *cluster, const struct arguments *argumen
     if (refuses_secret("revoke", request.token_id)) {
         return EXIT_USAGE;
     }
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = ACCOUNTS_PATH("RevokeToken"),
-        .what = "token",
-        .name = request.token_id,
-        .request = &request.base,
-        .response = &raftogram__v1__revoke_token_response__descriptor,
-    };
-    ProtobufCMessage *response;
-    int code = cluster_call(cluster, &call, &response);
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_ONCE, "RevokeToken", &request.base, &response,
+                            .what = "token", .name = request.token_id);
     if (code != 0) {
         return code;
     }
-    if (arguments->is_json) {
-        output_json(response, NULL);
-    } else {
-        accounts_say(stdout, "Revoked %s.", request.token_id);
-    }
-    protobuf_c_message_free_unpacked(response, NULL);
+    accounts_report(arguments, response, "Revoked %s.", request.token_id);
     return EXIT_DONE;
 }
 

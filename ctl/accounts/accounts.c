@@ -1,7 +1,6 @@
 /* Checks the actions of a verb, and prints users. */
 #include "accounts/accounts.h"
 
-#include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/text.h"
 #include "verbs.h"
@@ -13,31 +12,26 @@
 
 int accounts_ask_who(struct cluster *cluster, Raftogram__V1__UserResponse **out)
 {
-    const Raftogram__V1__WhoAmIRequest request = RAFTOGRAM__V1__WHO_AM_IREQUEST__INIT;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("WhoAmI"),
-        .request = &request.base,
-        .response = &raftogram__v1__user_response__descriptor,
-    };
-    return cluster_call(cluster, &call, (ProtobufCMessage **)out);
+    return CLUSTER_CALL(cluster, CALL_READ, "WhoAmI", NULL, out);
+}
+
+Raftogram__V1__GetUsersResponse *accounts_try_users(struct cluster *cluster,
+                                                    const struct arguments *arguments, char **ids,
+                                                    size_t count)
+{
+    Raftogram__V1__GetUsersRequest request = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
+    request.user_ids = ids;
+    request.n_user_ids = count;
+    struct answer answer;
+    return cluster_try(cluster, "GetUsers", &request.base, arguments->timeout_ms, &answer);
 }
 
 void accounts_warn_if_unknown(struct cluster *cluster, const struct arguments *arguments,
                               const char *user_id)
 {
     char *id = field_of_text(user_id);
-    Raftogram__V1__GetUsersRequest request = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
-    request.user_ids = &id;
-    request.n_user_ids = 1;
-    const struct cluster_call call = {
-        .path = ACCOUNTS_PATH("GetUsers"),
-        .request = &request.base,
-        .response = &raftogram__v1__get_users_response__descriptor,
-    };
-    struct answer answer;
-    Raftogram__V1__GetUsersResponse *found = (void *)cluster_call_at(
-        cluster, cluster_current(cluster), &call, arguments->timeout_ms, &answer);
+    SCOPED_PROTO Raftogram__V1__GetUsersResponse *found =
+        accounts_try_users(cluster, arguments, &id, 1);
     if (found != NULL && found->n_users == 0) {
         (void)fflush(stdout);
         accounts_say(
@@ -45,7 +39,6 @@ void accounts_warn_if_unknown(struct cluster *cluster, const struct arguments *a
             "Nothing was found, and no account has the id \"%.256s\". Check its spelling and case.",
             user_id);
     }
-    raftogram__v1__get_users_response__free_unpacked(found, NULL);
 }
 
 /* ---- output ---- */
@@ -100,30 +93,46 @@ void accounts_add_user(struct table *table, const Raftogram__V1__User *user)
     table_add_text(table, user->display_name);
 }
 
-void accounts_print_user(Raftogram__V1__UserResponse *response, bool is_json)
+void accounts_print_user(const Raftogram__V1__UserResponse *response, bool is_json)
 {
     if (is_json) {
         output_json(&response->base, NULL);
     } else {
-        struct table table = accounts_user_table(USER_COLUMNS_ROLES);
+        SCOPED(table) table = accounts_user_table(USER_COLUMNS_ROLES);
         accounts_add_user(&table, response->user);
         table_print(&table);
-        table_finish(&table);
     }
-    protobuf_c_message_free_unpacked(&response->base, NULL);
 }
 
-void accounts_say(FILE *file, const char *format, ...)
+[[gnu::format(printf, 2, 0)]] static void say(FILE *file, const char *format, va_list list)
 {
     char raw[LINE_BYTES_MAX];
-    va_list list;
-    va_start(list, format);
     vsnprintf(raw, sizeof(raw), format, list);
-    va_end(list);
     SCOPED(buf) line = {};
     text_append_printable(&line, bytes_of_text(raw));
     (void)fflush(stdout);
     fprintf(file, "%s\n", buf_text(&line));
+}
+
+void accounts_say(FILE *file, const char *format, ...)
+{
+    va_list list;
+    va_start(list, format);
+    say(file, format, list);
+    va_end(list);
+}
+
+void accounts_report(const struct arguments *arguments, const ProtobufCMessage *response,
+                     const char *format, ...)
+{
+    if (arguments->is_json) {
+        output_json(response, NULL);
+        return;
+    }
+    va_list list;
+    va_start(list, format);
+    say(stdout, format, list);
+    va_end(list);
 }
 
 const char *accounts_format_time(int64_t unix_ms, char out[ACCOUNTS_TIME_BYTES])

@@ -6,7 +6,6 @@
 #include "base/percent.h"
 #include "base/text_file.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -39,7 +38,7 @@ static const char *parse_link(const char *link, struct invite_link *out)
 
 const char *invite_link_parse(struct bytes text, struct invite_link *out)
 {
-    struct buf copy = {0};
+    SCOPED(buf) copy = {};
     text = text_trim(text);
     buf_append(&copy, text.data, text.size);
     const char *whole = buf_text(&copy);
@@ -50,7 +49,6 @@ const char *invite_link_parse(struct bytes text, struct invite_link *out)
         buf_append_text(&out->code, whole);
         problem = out->code.size == 0 ? "is empty" : NULL;
     }
-    buf_finish(&copy);
     if (problem == NULL &&
         !(bytes_is_utf8(buf_bytes(&out->code)) && bytes_is_utf8(buf_bytes(&out->user_id)))) {
         return "is not UTF-8 text; copy it again";

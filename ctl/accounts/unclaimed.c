@@ -6,13 +6,11 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/text.h"
+#include "client/pager.h"
 #include "mail/invite_run.h"
 #include "json/json.h"
 
 #include <string.h>
-
-#define PAGE_USERS 1000
-#define USER_ID_BYTES_MAX 256
 
 /* Spreadsheets also accept the full-width signs, and skip blanks before them. */
 static bool is_formula(struct bytes text)
@@ -89,73 +87,50 @@ static int check_permission(struct cluster *cluster)
 {
     Raftogram__V1__ListHandoversRequest request = RAFTOGRAM__V1__LIST_HANDOVERS_REQUEST__INIT;
     request.user_id = field_of_text("-");
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("ListHandovers"),
-        .may_be_forbidden = true,
-        .request = &request.base,
-        .response = &raftogram__v1__list_handovers_response__descriptor,
-    };
-    ProtobufCMessage *response = NULL;
-    int code = cluster_call(cluster, &call, &response);
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_READ, "ListHandovers", &request.base, &response,
+                            .may_be_forbidden = true);
     if (code == 0 && response == NULL) {
         complain("invite needs the permission users (FORBIDDEN)");
         return EXIT_REFUSED;
     }
-    protobuf_c_message_free_unpacked(response, NULL);
     return code;
 }
 
 int unclaimed_invite(struct cluster *cluster, const struct arguments *arguments)
 {
-    char after[USER_ID_BYTES_MAX + 1] = "";
-    Raftogram__V1__ListUsersRequest request = RAFTOGRAM__V1__LIST_USERS_REQUEST__INIT;
-    request.prefix = field_of_text(arguments->prefix);
-    request.after_user_id = after;
-    request.limit = PAGE_USERS;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("ListUsers"),
-        .request = &request.base,
-        .response = &raftogram__v1__list_users_response__descriptor,
-    };
     int code = check_permission(cluster);
-    if (code == 0 && !arguments->is_json) {
+    if (code != 0) {
+        return code;
+    }
+    if (!arguments->is_json) {
         puts(is_mailing(arguments) ? "user,name,email,link,mail" : "user,name,email,link");
     }
-    struct buf pages = {0};
-    struct buf people = {0};
-    for (bool has_more = true; has_more && code == 0;) {
-        Raftogram__V1__ListUsersResponse *page;
-        code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
-        if (code != 0) {
-            break;
-        }
+    Raftogram__V1__ListUsersRequest request = RAFTOGRAM__V1__LIST_USERS_REQUEST__INIT;
+    request.prefix = field_of_text(arguments->prefix);
+    SCOPED(pager) pager = {.cluster = cluster,
+                           .call = {.method = "ListUsers", .request = &request.base}};
+    SCOPED(buf) pages = {}, people = {};
+    while (pager_next(&pager)) {
+        const Raftogram__V1__ListUsersResponse *page = pager_take_page(&pager);
         buf_append(&pages, (const void *)&page, sizeof(void *));
         for (size_t i = 0; i < page->n_users; i++) {
             const struct invitee person = {.user = page->users[i]};
             if (person.user->is_unclaimed && !person.user->is_disabled) {
                 buf_append(&people, &person, sizeof(person));
             }
-            (void)snprintf(after, sizeof(after), "%s", person.user->user_id);
         }
-        has_more = page->has_more && page->n_users > 0;
     }
-    if (code == 0 && buf_failed(&people)) {
-        complain("out of memory");
-        code = EXIT_REFUSED;
-    } else if (code == 0 && people.size == 0) {
+    require_memory(!buf_failed(&people));
+    code = pager.code;
+    if (code == 0 && people.size == 0) {
         accounts_say(stderr, "No account is waiting to be claimed.");
     } else if (code == 0) {
         code = invite_run(cluster, arguments, (void *)people.data,
                           people.size / sizeof(struct invitee), print_row);
     }
     for (size_t at = 0; at < pages.size; at += sizeof(void *)) {
-        void *page;
-        memcpy((void *)&page, pages.data + at, sizeof(page));
-        protobuf_c_message_free_unpacked(page, NULL);
+        proto_free_at(pages.data + at);
     }
-    buf_finish(&pages);
-    buf_finish(&people);
     return code;
 }

@@ -129,7 +129,7 @@ static int store(struct connection *connection, const Raftogram__V1__LoginRespon
 static int store_token(struct connection *connection)
 {
     struct credentials *credentials = &connection->credentials;
-    Raftogram__V1__UserResponse *response;
+    SCOPED_PROTO Raftogram__V1__UserResponse *response = NULL;
     int code = accounts_ask_who(connection->cluster, &response);
     if (code != 0) {
         return code;
@@ -140,9 +140,7 @@ static int store_token(struct connection *connection)
     Raftogram__V1__LoginResponse session = RAFTOGRAM__V1__LOGIN_RESPONSE__INIT;
     session.token = field_of_text(buf_text(&token));
     session.user = response->user;
-    code = store(connection, &session, false);
-    protobuf_c_message_free_unpacked(&response->base, NULL);
-    return code;
+    return store(connection, &session, false);
 }
 
 /* ---- for people with single sign-on ---- */
@@ -156,16 +154,9 @@ static bool is_token(struct bytes secret)
  * node that is down says nothing, and the login goes on. */
 static bool explain_sign_on(struct cluster *cluster)
 {
-    const Raftogram__V1__GetLoginOptionsRequest request =
-        RAFTOGRAM__V1__GET_LOGIN_OPTIONS_REQUEST__INIT;
-    const struct cluster_call call = {
-        .path = ACCOUNTS_PATH("GetLoginOptions"),
-        .request = &request.base,
-        .response = &raftogram__v1__get_login_options_response__descriptor,
-    };
     struct answer answer;
-    Raftogram__V1__GetLoginOptionsResponse *options =
-        (void *)cluster_call_at(cluster, cluster_current(cluster), &call, OPTIONS_MS_MAX, &answer);
+    SCOPED_PROTO Raftogram__V1__GetLoginOptionsResponse *options =
+        cluster_try(cluster, "GetLoginOptions", NULL, OPTIONS_MS_MAX, &answer);
     bool has_sign_on = options != NULL && options->sign_on_url[0] != '\0';
     bool has_tokens = has_sign_on && options->token_lifetime_ms > 0;
     if (has_tokens) {
@@ -180,7 +171,6 @@ static bool explain_sign_on(struct cluster *cluster)
                      "must first allow with auth.oidc.token_lifetime.",
                      options->sign_on_url);
     }
-    raftogram__v1__get_login_options_response__free_unpacked(options, NULL);
     return has_tokens;
 }
 
@@ -198,7 +188,7 @@ struct form {
 static int read_invite(const struct arguments *arguments, struct invite_link *out)
 {
     const char *flag = arguments->invite != NULL ? "-invite" : "-invite-file";
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     int code = 0;
     if (arguments->invite != NULL) {
         buf_append_text(&text, arguments->invite);
@@ -206,7 +196,6 @@ static int read_invite(const struct arguments *arguments, struct invite_link *ou
         code = prompt_read_secret(flag, arguments->invite_file, &text);
     }
     const char *problem = code == 0 ? invite_link_parse(buf_bytes(&text), out) : NULL;
-    buf_finish(&text);
     if (problem != NULL) {
         complain("%s: the invite %s", flag, problem);
         return EXIT_USAGE;
@@ -234,7 +223,7 @@ static int read_user_id(const struct connection *connection, struct form *form)
     } else if (known == NULL) {
         known = connection->uses_login ? connection->login.user_id : "";
     }
-    struct buf typed = {0};
+    SCOPED(buf) typed = {};
     int code = 0;
     if (known[0] == '\0' && prompt_has_terminal()) {
         code = prompt_line(form->may_have_token ? "User id (none for a token)" : "User id", &typed);
@@ -246,7 +235,6 @@ static int read_user_id(const struct connection *connection, struct form *form)
         uint8_t byte = ((const uint8_t *)id.data)[i];
         buf_append_byte(&form->user_id, byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte | 0x20) : byte);
     }
-    buf_finish(&typed);
     /* A code that resets a password names its account. */
     if (code == 0 && id.size == 0 && !form->has_invite && !form->may_have_token) {
         complain("login wants USER; see raftogramctl login -h");
@@ -274,18 +262,7 @@ static int read_password(const struct arguments *arguments, struct form *form)
 
 static int revoke_own_token(struct cluster *cluster)
 {
-    const Raftogram__V1__LogoutRequest request = RAFTOGRAM__V1__LOGOUT_REQUEST__INIT;
-    const struct cluster_call call = {
-        .kind = CALL_REPEATABLE,
-        .path = ACCOUNTS_PATH("Logout"),
-        .may_be_logged_out = true,
-        .request = &request.base,
-        .response = &raftogram__v1__logout_response__descriptor,
-    };
-    ProtobufCMessage *response = NULL;
-    int code = cluster_call(cluster, &call, &response);
-    protobuf_c_message_free_unpacked(response, NULL);
-    return code;
+    return CLUSTER_CALL(cluster, CALL_REPEATABLE, "Logout", NULL, NULL, .may_be_logged_out = true);
 }
 
 /* Such a session is of no use here, and must not replace a stored login that works. */
@@ -309,15 +286,13 @@ static int submit(struct connection *connection, struct form *form)
     registration.display_name = field_of_text(connection->arguments->name);
     const struct cluster_call call = {
         .kind = CALL_ONCE,
-        .path = form->has_invite ? ACCOUNTS_PATH("Register") : ACCOUNTS_PATH("Login"),
+        .method = form->has_invite ? "Register" : "Login",
         .request = form->has_invite ? &registration.base : &login.base,
-        .response = &raftogram__v1__login_response__descriptor,
     };
-    Raftogram__V1__LoginResponse *session;
-    int code =
-        second_factor_call(connection->cluster, connection->arguments, &call,
-                           form->has_invite ? &registration.second_factor : &login.second_factor,
-                           (ProtobufCMessage **)&session);
+    SCOPED_PROTO Raftogram__V1__LoginResponse *session = NULL;
+    int code = second_factor_call(
+        connection->cluster, connection->arguments, &call,
+        form->has_invite ? &registration.second_factor : &login.second_factor, &session);
     if (code == EXIT_UNAVAILABLE && form->has_invite) {
         complain("try to log in without the invite first; if that fails, repeat this command");
     }
@@ -333,7 +308,6 @@ static int submit(struct connection *connection, struct form *form)
     if (code == 0 && session->user != NULL && session->user->needs_second_factor) {
         accounts_say(stderr, "This account needs a second factor: run raftogramctl totp setup.");
     }
-    protobuf_c_message_free_unpacked(&session->base, NULL);
     return code;
 }
 
@@ -554,7 +528,7 @@ const struct verb verb_logout = {
 
 static int run_whoami(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__UserResponse *response;
+    SCOPED_PROTO Raftogram__V1__UserResponse *response = NULL;
     int code = accounts_ask_who(cluster, &response);
     if (code == 0) {
         accounts_print_user(response, arguments->is_json);

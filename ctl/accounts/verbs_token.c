@@ -31,17 +31,16 @@ static int read_private_key(const char *path, struct token_key **out)
 {
     char error[PATH_MAX + 512];
     SCOPED(buf) pem = {};
-    const char *reason = "out of memory";
-    int rc = pem_file_read_private_key(path, &pem, error, sizeof(error));
-    if (rc != 0) {
+    if (pem_file_read_private_key(path, &pem, error, sizeof(error)) != 0) {
         complain("%s", error);
-    } else {
-        rc = token_key_read_private(buf_bytes(&pem), out, &reason);
-        if (rc != 0) {
-            complain("%s: %s", path, reason);
-        }
+        return EXIT_REFUSED;
     }
-    return rc == 0 ? 0 : EXIT_REFUSED;
+    const char *reason = "out of memory";
+    if (token_key_read_private(buf_bytes(&pem), out, &reason) != 0) {
+        complain("%s: %s", path, reason);
+        return EXIT_REFUSED;
+    }
+    return 0;
 }
 
 /* The name of the file without its folder and without .pem: as the nodes name the public key. */
@@ -76,13 +75,22 @@ static json_t *list_roles(const char *roles)
 static char *make_claims(const struct arguments *arguments, int64_t now_s, int64_t expiry_s)
 {
     const char *audience = arguments->audience != NULL ? arguments->audience : AUDIENCE_DEFAULT;
-    json_t *claims =
+    json_auto_t *claims =
         json_pack("{ss ss* ss* sI sI so}", "sub", arguments->operands[1], "iss", arguments->issuer,
                   "aud", *audience == '\0' ? NULL : audience, "iat", (json_int_t)now_s, "exp",
                   (json_int_t)expiry_s, "roles", list_roles(arguments->roles));
-    char *text = claims == NULL ? NULL : json_dumps(claims, JSON_COMPACT);
-    json_decref(claims);
-    return text;
+    return claims == NULL ? NULL : json_dumps(claims, JSON_COMPACT);
+}
+
+/* Accepts NULL. */
+static void print_value(const json_t *json)
+{
+    char *text = json == NULL ? NULL : json_dumps(json, JSON_COMPACT);
+    if (text != NULL) {
+        output_json_text(text);
+        putchar('\n');
+    }
+    free(text);
 }
 
 static void print_token(const struct arguments *arguments, struct buf *token, const char *kid,
@@ -92,18 +100,11 @@ static void print_token(const struct arguments *arguments, struct buf *token, co
         puts(buf_text(token));
         return;
     }
-    json_t *json =
-        json_pack("{ss ss ss}", "token", buf_text(token), "kid", kid, "expiresUnixMs", "");
     char number[32];
     snprintf(number, sizeof(number), "%" PRId64, expiry_s * 1000);
-    json_object_set_new(json, "expiresUnixMs", json_string(number));
-    char *text = json_dumps(json, JSON_COMPACT);
-    if (text != NULL) {
-        output_json_text(text);
-        putchar('\n');
-    }
-    free(text);
-    json_decref(json);
+    json_auto_t *json =
+        json_pack("{ss ss ss}", "token", buf_text(token), "kid", kid, "expiresUnixMs", number);
+    print_value(json);
 }
 
 static int make_token(const struct arguments *arguments, const struct token_key *key,
@@ -149,12 +150,8 @@ static int run_new(const struct arguments *arguments)
         return code;
     }
     char *kid = arguments->kid != NULL ? strdup(arguments->kid) : kid_of_path(arguments->key);
-    if (kid == NULL) {
-        complain("out of memory");
-        code = EXIT_REFUSED;
-    } else {
-        code = make_token(arguments, key, kid);
-    }
+    require_memory(kid != NULL);
+    code = make_token(arguments, key, kid);
     free(kid);
     token_key_destroy(key);
     return code;
@@ -201,20 +198,17 @@ static int check_signature(const struct arguments *arguments, const struct token
     struct token_key *key = NULL;
     const char *reason = "out of memory";
     char error[PATH_MAX + 512];
-    int code = 0;
     if (text_file_read(arguments->key, TOKEN_KEY_BYTES_MAX, &pem, error, sizeof(error)) != 0) {
         complain("%s", error);
-        code = EXIT_REFUSED;
+        return EXIT_REFUSED;
     }
-    if (code == 0 && token_key_read_public(buf_bytes(&pem), &key, &reason) != 0) {
+    if (token_key_read_public(buf_bytes(&pem), &key, &reason) != 0) {
         complain("%s: %s", arguments->key, reason);
-        code = EXIT_REFUSED;
+        return EXIT_REFUSED;
     }
-    if (code == 0) {
-        *result = token_verify(token, key, &reason) == 0 ? "valid" : reason;
-    }
+    *result = token_verify(token, key, &reason) == 0 ? "valid" : reason;
     token_key_destroy(key);
-    return code;
+    return 0;
 }
 
 static void add_row(struct table *table, const char *name, const char *text)
@@ -240,8 +234,7 @@ static void add_time(struct table *table, const json_t *claims, const char *name
 
 static void print_table(const struct token *token, const char *signature)
 {
-    static const char *const headers[] = {"FIELD", "VALUE"};
-    struct table table = {.headers = headers, .columns = 2};
+    SCOPED(table) table = TABLE("FIELD", "VALUE");
     int64_t now_s = clock_wall_ms(clock_system()) / 1000;
     add_row(&table, "alg", token->algorithm);
     add_row(&table, "kid", token->kid == NULL ? "" : token->kid);
@@ -261,20 +254,13 @@ static void print_table(const struct token *token, const char *signature)
     }
     add_row(&table, "signature", signature);
     table_print(&table);
-    table_finish(&table);
 }
 
 static void print_json(const struct token *token, const char *signature)
 {
-    json_t *json = json_pack("{sO sO ss}", "header", token->header, "claims", token->claims,
-                             "signature", signature);
-    char *text = json == NULL ? NULL : json_dumps(json, JSON_COMPACT);
-    if (text != NULL) {
-        output_json_text(text);
-        putchar('\n');
-    }
-    free(text);
-    json_decref(json);
+    json_auto_t *json = json_pack("{sO sO ss}", "header", token->header, "claims", token->claims,
+                                  "signature", signature);
+    print_value(json);
 }
 
 static int run_inspect(const struct arguments *arguments)

@@ -6,34 +6,23 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/prompt.h"
+#include "client/pager.h"
 #include "guests/guests.h"
 #include "hooks/affected_hooks.h"
 #include "mail/relay_calls.h"
 #include "people/leavers.h"
 #include "second_factor/code.h"
 #include "verbs.h"
-#include "json/json.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#define PAGE_USERS 1000
-#define USER_ID_BYTES_MAX 256
-
 /* Calls a method that responds with a user, and prints that. `user_id` is NULL for the caller. */
-static int change_user(struct cluster *cluster, const struct arguments *arguments, const char *path,
-                       const char *user_id, const ProtobufCMessage *request)
+static int change_user(struct cluster *cluster, const struct arguments *arguments,
+                       const char *method, const char *user_id, const ProtobufCMessage *request)
 {
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = path,
-        .what = user_id != NULL ? "user" : NULL,
-        .name = user_id,
-        .request = request,
-        .response = &raftogram__v1__user_response__descriptor,
-    };
-    Raftogram__V1__UserResponse *response;
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__UserResponse *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_ONCE, method, request, &response,
+                            .what = user_id != NULL ? "user" : NULL, .name = user_id);
     if (code == 0) {
         accounts_print_user(response, arguments->is_json);
     }
@@ -81,17 +70,16 @@ static int create_invite(struct cluster *cluster, const struct arguments *argume
     }
     struct cluster_call call = {
         .kind = CALL_ONCE,
-        .path = ACCOUNTS_PATH("CreateInvite"),
+        .method = "CreateInvite",
         .what = user_id != NULL ? "user" : NULL,
         .name = user_id,
         .request = &request.base,
-        .response = &raftogram__v1__create_invite_response__descriptor,
     };
     if (request.is_mailed) {
         mail_allow_for_relay(cluster, arguments, &call);
     }
-    Raftogram__V1__CreateInviteResponse *response;
-    code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__CreateInviteResponse *response = NULL;
+    code = cluster_call(cluster, &call, &response);
     if (code != 0) {
         if (request.email[0] != '\0' &&
             strcmp(cluster_last_error(cluster)->reason, "EMAIL_OF_DISABLED_USER") == 0) {
@@ -116,7 +104,6 @@ static int create_invite(struct cluster *cluster, const struct arguments *argume
             suggest_login(arguments, user_id == NULL);
         }
     }
-    protobuf_c_message_free_unpacked(&response->base, NULL);
     return code;
 }
 
@@ -203,71 +190,41 @@ static bool are_roles_known(Raftogram__V1__User **users, size_t count)
     return with_roles > 1 || with_roles == count;
 }
 
-/* The first call for a table chooses its columns. */
-static void print_users(struct table *table, Raftogram__V1__User **users, size_t count)
+static struct table table_for(Raftogram__V1__User **users, size_t count)
 {
-    if (table->columns == 0) {
-        *table = accounts_user_table(are_roles_known(users, count) ? USER_COLUMNS_ALL
-                                                                   : USER_COLUMNS_PUBLIC);
-    }
-    for (size_t i = 0; i < count; i++) {
-        accounts_add_user(table, users[i]);
-    }
-    table_print(table);
+    return accounts_user_table(are_roles_known(users, count) ? USER_COLUMNS_ALL
+                                                             : USER_COLUMNS_PUBLIC);
 }
 
-/* All pages form one list. */
-static void print_page_json(const Raftogram__V1__ListUsersResponse *page, bool is_first)
+static void add_row(struct table *table, const void *user)
 {
-    SCOPED(buf) text = {};
-    buf_append_text(&text, is_first ? "{\"users\":[" : "");
-    for (size_t i = 0; i < page->n_users; i++) {
-        buf_append_text(&text, is_first && i == 0 ? "" : ",");
-        json_encode(&page->users[i]->base, JSON_NAMES_CAMEL, &text);
-    }
-    output_json_text(buf_text(&text));
+    accounts_add_user(table, user);
 }
 
 static int list(struct cluster *cluster, const struct arguments *arguments)
 {
-    char after[USER_ID_BYTES_MAX + 1] = "";
     Raftogram__V1__ListUsersRequest request = RAFTOGRAM__V1__LIST_USERS_REQUEST__INIT;
     request.prefix = field_of_text(arguments->prefix);
     request.query = field_of_text(arguments->query);
-    request.after_user_id = after;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("ListUsers"),
-        .request = &request.base,
-        .response = &raftogram__v1__list_users_response__descriptor,
+    const int code = guests_read_filter(arguments, &request.filter);
+    if (code != 0) {
+        return code;
+    }
+    SCOPED(pager) pager = {
+        .cluster = cluster,
+        .call = {.method = "ListUsers", .request = &request.base},
+        .limit = arguments->limit,
+        .is_json = arguments->is_json,
+        .add_row = add_row,
     };
-    SCOPED(table) table = {};
-    uint64_t left = arguments->limit != 0 ? arguments->limit : UINT64_MAX;
-    bool has_more = true;
-    int code = guests_read_filter(arguments, &request.filter);
-    while (code == 0 && has_more && left > 0) {
-        request.limit = left < PAGE_USERS ? (uint32_t)left : PAGE_USERS;
-        Raftogram__V1__ListUsersResponse *page;
-        code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
-        if (code != 0) {
-            break;
+    while (pager_next(&pager)) {
+        const Raftogram__V1__ListUsersResponse *page = pager.page;
+        if (pager.table.columns == 0) {
+            pager.table = table_for(page->users, page->n_users);
         }
-        if (arguments->is_json) {
-            print_page_json(page, after[0] == '\0');
-        } else {
-            print_users(&table, page->users, page->n_users);
-        }
-        has_more = page->has_more && page->n_users > 0;
-        left -= page->n_users < left ? page->n_users : left;
-        if (has_more) {
-            snprintf(after, sizeof(after), "%s", page->users[page->n_users - 1]->user_id);
-        }
-        protobuf_c_message_free_unpacked(&page->base, NULL);
+        pager_print_page(&pager);
     }
-    if (arguments->is_json && code == 0) {
-        printf("],\"hasMore\":%s}\n", has_more ? "true" : "false");
-    }
-    return code;
+    return pager_print_end(&pager, "");
 }
 
 /* The response has no users if there is no such account. */
@@ -277,21 +234,14 @@ static int get_user(struct cluster *cluster, char *user_id, Raftogram__V1__GetUs
     request.user_ids = &user_id;
     request.n_user_ids = 1;
     request.with_time_zones = true;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("GetUsers"),
-        .what = "user",
-        .name = user_id,
-        .request = &request.base,
-        .response = &raftogram__v1__get_users_response__descriptor,
-    };
-    return cluster_call(cluster, &call, (ProtobufCMessage **)out);
+    return CLUSTER_CALL(cluster, CALL_READ, "GetUsers", &request.base, out, .what = "user",
+                        .name = user_id);
 }
 
 static int show(struct cluster *cluster, const struct arguments *arguments)
 {
     char *user_id = arguments->operands[1];
-    Raftogram__V1__GetUsersResponse *response;
+    SCOPED_PROTO Raftogram__V1__GetUsersResponse *response = NULL;
     int code = get_user(cluster, user_id, &response);
     if (code != 0) {
         return code;
@@ -304,10 +254,12 @@ static int show(struct cluster *cluster, const struct arguments *arguments)
         one.user = response->users[0];
         output_json(&one.base, NULL);
     } else {
-        SCOPED(table) table = {};
-        print_users(&table, response->users, response->n_users);
+        SCOPED(table) table = table_for(response->users, response->n_users);
+        for (size_t i = 0; i < response->n_users; i++) {
+            accounts_add_user(&table, response->users[i]);
+        }
+        table_print(&table);
     }
-    protobuf_c_message_free_unpacked(&response->base, NULL);
     return code;
 }
 
@@ -315,16 +267,17 @@ static int show(struct cluster *cluster, const struct arguments *arguments)
 
 /* A hook pauses when its creator loses a permission. */
 static int change_permissions(struct cluster *cluster, const struct arguments *arguments,
-                              const char *path, const ProtobufCMessage *request)
+                              const char *method, const ProtobufCMessage *request)
 {
-    struct affected_hooks hooks = {.creator_id = arguments->operands[1]};
+    SCOPED(affected_hooks) hooks = {.creator_id = arguments->operands[1]};
     int code = affected_hooks_load(cluster, &hooks);
-    code =
-        code == 0 ? change_user(cluster, arguments, path, arguments->operands[1], request) : code;
+    if (code != 0) {
+        return code;
+    }
+    code = change_user(cluster, arguments, method, arguments->operands[1], request);
     if (code == 0) {
         affected_hooks_report(cluster, &hooks);
     }
-    affected_hooks_finish(&hooks);
     return code;
 }
 
@@ -339,17 +292,16 @@ static int set_roles(struct cluster *cluster, const struct arguments *arguments)
     request.user_id = arguments->operands[1];
     request.roles = roles.names;
     request.n_roles = roles.count;
-    return change_permissions(cluster, arguments, ACCOUNTS_PATH("SetRoles"), &request.base);
+    return change_permissions(cluster, arguments, "SetRoles", &request.base);
 }
 
 /* SetGuest replaces the end date. Somebody who is no guest has none. */
 static int keep_guest_end(struct cluster *cluster, Raftogram__V1__SetGuestRequest *request)
 {
-    Raftogram__V1__GetUsersResponse *found;
+    SCOPED_PROTO Raftogram__V1__GetUsersResponse *found = NULL;
     const int code = get_user(cluster, request->user_id, &found);
     if (code == 0) {
         request->until_unix_ms = found->n_users > 0 ? found->users[0]->guest_until_unix_ms : 0;
-        protobuf_c_message_free_unpacked(&found->base, NULL);
     }
     return code;
 }
@@ -364,7 +316,7 @@ static int set_guest(struct cluster *cluster, const struct arguments *arguments)
                    ? keep_guest_end(cluster, &request)
                    : guests_read_end(arguments, &request.until_unix_ms);
     if (code == 0) {
-        code = change_permissions(cluster, arguments, ACCOUNTS_PATH("SetGuest"), &request.base);
+        code = change_permissions(cluster, arguments, "SetGuest", &request.base);
     }
     if (code == 0 && request.is_guest) {
         accounts_say(stderr, "A guest keeps only the channels that they are in. Their open invites "
@@ -381,13 +333,12 @@ static int set_disabled(struct cluster *cluster, const struct arguments *argumen
     Raftogram__V1__SetDisabledRequest request = RAFTOGRAM__V1__SET_DISABLED_REQUEST__INIT;
     request.user_id = arguments->operands[1];
     request.is_disabled = strcmp(action, "enable") != 0;
-    Raftogram__V1__GetUsersResponse *found;
+    SCOPED_PROTO Raftogram__V1__GetUsersResponse *found = NULL;
     int code = get_user(cluster, request.user_id, &found);
     if (code != 0) {
         return code;
     }
     bool has_account = found->n_users > 0;
-    protobuf_c_message_free_unpacked(&found->base, NULL);
     if (!has_account && strcmp(action, "disable") == 0) {
         complain("user \"%.256s\": no such account (USER_NOT_FOUND); see raftogramctl user list. "
                  "For the subject of a JWT, a certificate or the users file, use user block",
@@ -396,21 +347,14 @@ static int set_disabled(struct cluster *cluster, const struct arguments *argumen
     }
     const int adoption_code =
         request.is_disabled ? leavers_offer_tokens(cluster, arguments, request.user_id) : EXIT_DONE;
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = ACCOUNTS_PATH("SetDisabled"),
-        .what = "user",
-        .name = request.user_id,
-        .request = &request.base,
-        .response = &raftogram__v1__set_disabled_response__descriptor,
-    };
-    ProtobufCMessage *response;
-    code = cluster_call(cluster, &call, &response);
+    SCOPED_PROTO Raftogram__V1__SetDisabledResponse *response = NULL;
+    code = CLUSTER_CALL(cluster, CALL_ONCE, "SetDisabled", &request.base, &response, .what = "user",
+                        .name = request.user_id);
     if (code != 0) {
         return code;
     }
     if (arguments->is_json) {
-        output_json(response, NULL);
+        output_json(&response->base, NULL);
     } else if (has_account) {
         accounts_say(stdout, "%s %s.", request.is_disabled ? "Disabled" : "Enabled",
                      request.user_id);
@@ -419,9 +363,8 @@ static int set_disabled(struct cluster *cluster, const struct arguments *argumen
                      request.is_disabled ? "blocked" : "not blocked");
     }
     if (request.is_disabled) {
-        leavers_report(cluster, arguments, request.user_id, (const void *)response);
+        leavers_report(cluster, arguments, request.user_id, response);
     }
-    protobuf_c_message_free_unpacked(response, NULL);
     return adoption_code;
 }
 
@@ -437,8 +380,7 @@ static int create_bot(struct cluster *cluster, const struct arguments *arguments
     request.display_name = field_of_text(arguments->name);
     request.roles = roles.names;
     request.n_roles = roles.count;
-    return change_user(cluster, arguments, ACCOUNTS_PATH("CreateBot"), request.user_id,
-                       &request.base);
+    return change_user(cluster, arguments, "CreateBot", request.user_id, &request.base);
 }
 
 static int create_user(struct cluster *cluster, const struct arguments *arguments)
@@ -454,8 +396,7 @@ static int create_user(struct cluster *cluster, const struct arguments *argument
     request.display_name = field_of_text(arguments->name);
     request.roles = roles.names;
     request.n_roles = roles.count;
-    return change_user(cluster, arguments, ACCOUNTS_PATH("CreateUser"), request.user_id,
-                       &request.base);
+    return change_user(cluster, arguments, "CreateUser", request.user_id, &request.base);
 }
 
 static int link_identity(struct cluster *cluster, const struct arguments *arguments)
@@ -463,8 +404,7 @@ static int link_identity(struct cluster *cluster, const struct arguments *argume
     Raftogram__V1__LinkIdentityRequest request = RAFTOGRAM__V1__LINK_IDENTITY_REQUEST__INIT;
     request.user_id = arguments->operands[1];
     request.subject = arguments->operands[2];
-    return change_user(cluster, arguments, ACCOUNTS_PATH("LinkIdentity"), request.user_id,
-                       &request.base);
+    return change_user(cluster, arguments, "LinkIdentity", request.user_id, &request.base);
 }
 
 static int reset_password(struct cluster *cluster, const struct arguments *arguments)
@@ -483,7 +423,7 @@ static int set_name(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__SetProfileRequest request = RAFTOGRAM__V1__SET_PROFILE_REQUEST__INIT;
     request.display_name = arguments->operands[1];
-    return change_user(cluster, arguments, ACCOUNTS_PATH("SetProfile"), NULL, &request.base);
+    return change_user(cluster, arguments, "SetProfile", NULL, &request.base);
 }
 
 static int send_passwords(struct cluster *cluster, struct password passwords[2],
@@ -494,11 +434,10 @@ static int send_passwords(struct cluster *cluster, struct password passwords[2],
     request.new_password = field_of_text(buf_text(&passwords[1].text));
     const struct cluster_call call = {
         .kind = CALL_ONCE,
-        .path = ACCOUNTS_PATH("ChangePassword"),
+        .method = "ChangePassword",
         .request = &request.base,
-        .response = &raftogram__v1__change_password_response__descriptor,
     };
-    ProtobufCMessage *response;
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
     int code = second_factor_call(cluster, arguments, &call, &request.second_factor, &response);
     if (code != 0) {
         return code;
@@ -508,7 +447,6 @@ static int send_passwords(struct cluster *cluster, struct password passwords[2],
     } else {
         puts("Changed the password. Your other sessions and your API tokens have ended.");
     }
-    protobuf_c_message_free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 

@@ -3,24 +3,12 @@
 #include "admin_events/methods.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "client/pager.h"
 #include "verbs.h"
-
-#include "json/json.h"
 
 #include <string.h>
 
 #define LIMIT_DEFAULT 100
-#define PAGE_EVENTS_MAX 1000
-
-struct listing {
-    bool is_json;
-    const char *actor_id; /* NULL: any, as the next */
-    const char *target;
-    struct table table;
-    struct buf elements; /* of the JSON array */
-    struct buf page_token;
-    uint64_t count;
-};
 
 static bool may_lack_target(const char *method)
 {
@@ -32,94 +20,39 @@ static bool may_lack_target(const char *method)
     return false;
 }
 
-static void add_event(struct listing *listing, const Raftogram__V1__AdminEvent *event)
+static void add_event(struct table *table, const void *item)
 {
+    const Raftogram__V1__AdminEvent *event = item;
     char time[ACCOUNTS_TIME_BYTES];
-    if (listing->is_json) {
-        buf_append_text(&listing->elements, listing->count > 0 ? "," : "");
-        json_encode(&event->base, JSON_NAMES_CAMEL, &listing->elements);
-    } else {
-        table_add_text(&listing->table, accounts_format_time(event->unix_ms, time));
-        table_add_text(&listing->table, event->actor_id[0] != '\0' ? event->actor_id : "(server)");
-        table_add_text(&listing->table, event->method);
-        const char *absent = may_lack_target(event->method) ? "-" : "(private)";
-        table_add_text(&listing->table, event->target[0] != '\0' ? event->target : absent);
-        table_add_text(
-            &listing->table,
-            event->change_case == RAFTOGRAM__V1__ADMIN_EVENT__CHANGE_DETAIL ? event->detail : "-");
-    }
-    listing->count++;
-}
-
-static int add_page(struct cluster *cluster, uint64_t limit, struct listing *listing)
-{
-    Raftogram__V1__ListAdminEventsRequest request = RAFTOGRAM__V1__LIST_ADMIN_EVENTS_REQUEST__INIT;
-    request.limit = limit < PAGE_EVENTS_MAX ? (uint32_t)limit : PAGE_EVENTS_MAX;
-    request.page_token = field_of_text(buf_text(&listing->page_token));
-    request.actor_id = field_of_text(listing->actor_id);
-    request.target = field_of_text(listing->target);
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("ListAdminEvents"),
-        .request = &request.base,
-        .response = &raftogram__v1__list_admin_events_response__descriptor,
-    };
-    Raftogram__V1__ListAdminEventsResponse *page;
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
-    if (code != 0) {
-        return code;
-    }
-    for (size_t i = 0; i < page->n_events; i++) {
-        add_event(listing, page->events[i]);
-    }
-    buf_reset(&listing->page_token);
-    buf_append_text(&listing->page_token, page->next_page_token);
-    raftogram__v1__list_admin_events_response__free_unpacked(page, NULL);
-    return 0;
-}
-
-static int print(struct listing *listing)
-{
-    if (!listing->is_json) {
-        table_print(&listing->table);
-        if (listing->page_token.size > 0) {
-            (void)fflush(stdout);
-            complain("there are more: -page %s, or -all", buf_text(&listing->page_token));
-        }
-        return EXIT_DONE;
-    }
-    SCOPED(buf) text = {};
-    buf_printf(&text, "{\"events\":[%s],\"nextPageToken\":", buf_text(&listing->elements));
-    json_append_string(&text, buf_bytes(&listing->page_token));
-    buf_append_text(&text, "}");
-    const bool has_failed = buf_failed(&text) || buf_failed(&listing->elements);
-    if (has_failed) {
-        complain("out of memory");
-    } else {
-        output_json_text(buf_text(&text));
-        putchar('\n');
-    }
-    return has_failed ? EXIT_REFUSED : EXIT_DONE;
+    table_add_text(table, accounts_format_time(event->unix_ms, time));
+    table_add_text(table, event->actor_id[0] != '\0' ? event->actor_id : "(server)");
+    table_add_text(table, event->method);
+    const char *absent = may_lack_target(event->method) ? "-" : "(private)";
+    table_add_text(table, event->target[0] != '\0' ? event->target : absent);
+    const bool has_detail = event->change_case == RAFTOGRAM__V1__ADMIN_EVENT__CHANGE_DETAIL;
+    table_add_text(table, has_detail ? event->detail : "-");
 }
 
 static int run_events(struct cluster *cluster, const struct arguments *arguments)
 {
-    static const char *const headers[] = {"TIME", "ACTOR", "METHOD", "TARGET", "DETAIL"};
-    struct listing listing = {.is_json = arguments->is_json,
-                              .actor_id = arguments->actor,
-                              .target = arguments->target,
-                              .table = {.headers = headers, .columns = 5}};
-    buf_append_text(&listing.page_token, field_of_text(arguments->page));
-    uint64_t limit = arguments->limit != 0 ? arguments->limit : LIMIT_DEFAULT;
-    limit = arguments->is_all ? UINT64_MAX : limit;
-    int code;
-    do {
-        code = add_page(cluster, limit - listing.count, &listing);
-    } while (code == 0 && listing.page_token.size > 0 && listing.count < limit);
-    code = code == 0 ? print(&listing) : code;
-    table_finish(&listing.table);
-    buf_finish(&listing.elements);
-    buf_finish(&listing.page_token);
+    Raftogram__V1__ListAdminEventsRequest request = RAFTOGRAM__V1__LIST_ADMIN_EVENTS_REQUEST__INIT;
+    request.page_token = field_of_text(arguments->page);
+    request.actor_id = field_of_text(arguments->actor);
+    request.target = field_of_text(arguments->target);
+    SCOPED(pager) pager = {
+        .cluster = cluster,
+        .call = {.method = "ListAdminEvents", .request = &request.base},
+        .limit = pager_limit(arguments, LIMIT_DEFAULT),
+        .is_json = arguments->is_json,
+        .is_printed_at_end = true,
+        .table = TABLE("TIME", "ACTOR", "METHOD", "TARGET", "DETAIL"),
+        .add_row = add_event,
+    };
+    const int code = pager_print(&pager);
+    if (pager.has_more && !arguments->is_json) {
+        (void)fflush(stdout);
+        complain("there are more: -page %s, or -all", pager.cursor);
+    }
     return code;
 }
 

@@ -40,13 +40,10 @@ int app_manifest_read(struct app_manifest *manifest, const char *path, const cha
         complain("give the bot an id in ASCII letters, as in: app add deployer -manifest %s", path);
         return EXIT_USAGE;
     }
-    if (json_decode_value(&raftogram__v1__set_commands_request__descriptor, app,
-                          (ProtobufCMessage **)&manifest->commands, NULL) != 0 ||
-        json_decode_value(&raftogram__v1__set_app_features_request__descriptor, app,
-                          (ProtobufCMessage **)&manifest->features, NULL) != 0) {
-        complain("out of memory");
-        return EXIT_REFUSED;
-    }
+    require_memory(json_decode_value(&raftogram__v1__set_commands_request__descriptor, app,
+                                     (ProtobufCMessage **)&manifest->commands, NULL) == 0);
+    require_memory(json_decode_value(&raftogram__v1__set_app_features_request__descriptor, app,
+                                     (ProtobufCMessage **)&manifest->features, NULL) == 0);
     manifest->display_name = json_string_value(json_object_get(app, "displayName"));
     manifest->only_sends = json_is_true(json_object_get(app, "onlySends"));
     const json_t *notes = json_object_get(app, "notes");
@@ -63,19 +60,14 @@ static int submit(const struct app_manifest *manifest, struct cluster *cluster,
     struct answer refusal = {0};
     const struct cluster_call call = {
         .kind = is_trial ? CALL_REPEATABLE : CALL_ONCE,
-        .path = is_commands ? "/raftogram.v1.Messenger/SetCommands"
-                            : "/raftogram.v1.Apps/SetAppFeatures",
+        .method = is_commands ? "SetCommands" : "SetAppFeatures",
         .what = "app",
         .name = manifest->commands->bot_id,
         .may_be_forbidden = is_trial, /* an app may change only itself */
         .refusal = is_trial ? &refusal : NULL,
         .request = request,
-        .response = is_commands ? &raftogram__v1__set_commands_response__descriptor
-                                : &raftogram__v1__set_app_features_response__descriptor,
     };
-    ProtobufCMessage *response = NULL;
-    const int code = cluster_call(cluster, &call, &response);
-    protobuf_c_message_free_unpacked(response, NULL);
+    const int code = cluster_call(cluster, &call, NULL);
     if (refusal.code == 0 || strcmp(refusal.reason, "USER_NOT_FOUND") == 0) {
         return code;
     }

@@ -11,35 +11,20 @@
 
 #include <string.h>
 
-#define MESSENGER_PATH(method) "/raftogram.v1.Messenger/" method
 #define DEFAULT_ROLE "bot"
 #define SENDING_ROLE "sender" /* for a manifest that asks to read no public channel */
 #define COMMANDS_MAX (ARGUMENTS_OPERANDS_MAX - 2)
 
 /* `out` may be NULL. */
-static int call_for_bot(struct cluster *cluster, const char *bot_id, const char *path,
-                        const ProtobufCMessage *request, const ProtobufCMessageDescriptor *type,
-                        ProtobufCMessage **out)
+static int call_for_bot(struct cluster *cluster, const char *bot_id, const char *method,
+                        const ProtobufCMessage *request, void *out)
 {
     /* An empty id means the caller, so an unset shell variable would give an admin's token. */
     if (bot_id[0] == '\0') {
         complain("the bot's id is empty; see raftogramctl app -h");
         return EXIT_USAGE;
     }
-    const struct cluster_call call = {.kind = CALL_ONCE,
-                                      .path = path,
-                                      .what = "user",
-                                      .name = bot_id,
-                                      .request = request,
-                                      .response = type};
-    ProtobufCMessage *response;
-    const int code = cluster_call(cluster, &call, &response);
-    if (code == 0 && out != NULL) {
-        *out = response;
-    } else if (code == 0) {
-        protobuf_c_message_free_unpacked(response, NULL);
-    }
-    return code;
+    return CLUSTER_CALL(cluster, CALL_ONCE, method, request, out, .what = "user", .name = bot_id);
 }
 
 /* ---- commands ---- */
@@ -56,24 +41,17 @@ static bool has_commands(const Raftogram__V1__ListCommandsResponse *response, co
 
 static int run_list(struct cluster *cluster, const struct arguments *arguments)
 {
-    static const char *const headers[] = {"COMMAND", "BOT", "HINT", "DESCRIPTION"};
     Raftogram__V1__ListCommandsRequest request = RAFTOGRAM__V1__LIST_COMMANDS_REQUEST__INIT;
     request.with_apps = true;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = MESSENGER_PATH("ListCommands"),
-        .request = &request.base,
-        .response = &raftogram__v1__list_commands_response__descriptor,
-    };
-    Raftogram__V1__ListCommandsResponse *response;
-    const int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__ListCommandsResponse *response = NULL;
+    const int code = CLUSTER_CALL(cluster, CALL_READ, "ListCommands", &request.base, &response);
     if (code != 0) {
         return code;
     }
     if (arguments->is_json) {
         output_json(&response->base, NULL);
     } else {
-        struct table table = {.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
+        SCOPED(table) table = TABLE("COMMAND", "BOT", "HINT", "DESCRIPTION");
         for (size_t i = 0; response->apps != NULL && i < response->apps->n_bot_ids; i++) {
             if (!has_commands(response, response->apps->bot_ids[i])) {
                 table_add_text(&table, "-");
@@ -89,9 +67,7 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
             table_add_text(&table, response->commands[i]->description);
         }
         table_print(&table);
-        table_finish(&table);
     }
-    protobuf_c_message_free_unpacked(&response->base, NULL);
     return EXIT_DONE;
 }
 
@@ -108,39 +84,21 @@ static char *cut_at_colon(char *text)
 /* The operands after the bot's id are NAME[:HINT[:DESCRIPTION]]. */
 static int set_commands(struct cluster *cluster, const struct arguments *arguments, bool is_trial)
 {
-    Raftogram__V1__Command commands[COMMANDS_MAX];
-    Raftogram__V1__Command *list[COMMANDS_MAX];
+    SCOPED(arena) arena = {};
     Raftogram__V1__SetCommandsRequest request = RAFTOGRAM__V1__SET_COMMANDS_REQUEST__INIT;
     request.bot_id = arguments->operands[1];
-    request.commands = list;
-    request.n_commands = arguments->operand_count - 2;
-    struct buf copies = {0};
-    for (size_t i = 0; i < request.n_commands; i++) {
-        buf_append(&copies, arguments->operands[2 + i], strlen(arguments->operands[2 + i]) + 1);
-    }
-    if (buf_failed(&copies)) {
-        buf_finish(&copies);
-        complain("out of memory");
-        return EXIT_REFUSED;
-    }
-    for (size_t i = 0, at = 0; i < request.n_commands; i++) {
-        char *text = (char *)copies.data + at;
-        at += strlen(text) + 1;
-        list[i] = &commands[i];
-        raftogram__v1__command__init(list[i]);
-        list[i]->name = text + (text[0] == '/');
-        list[i]->hint = cut_at_colon(text);
-        list[i]->description = cut_at_colon(list[i]->hint);
+    for (size_t i = 2; i < arguments->operand_count; i++) {
+        Raftogram__V1__Command *command = PROTO_ADD(&arena, &request, commands);
+        char *text = arena_text(&arena, bytes_of_text(arguments->operands[i]));
+        require_memory(!arena.has_failed);
+        command->name = text + (text[0] == '/');
+        command->hint = cut_at_colon(text);
+        command->description = cut_at_colon(command->hint);
     }
     Raftogram__V1__SetAppFeaturesRequest none = RAFTOGRAM__V1__SET_APP_FEATURES_REQUEST__INIT;
     const struct app_manifest trial = {.is_new = true, .commands = &request, .features = &none};
-    const int code =
-        is_trial
-            ? app_manifest_check(&trial, cluster)
-            : call_for_bot(cluster, request.bot_id, MESSENGER_PATH("SetCommands"), &request.base,
-                           &raftogram__v1__set_commands_response__descriptor, NULL);
-    buf_finish(&copies);
-    return code;
+    return is_trial ? app_manifest_check(&trial, cluster)
+                    : call_for_bot(cluster, request.bot_id, "SetCommands", &request.base, NULL);
 }
 
 /* Reads -manifest, if it is given, and checks what could fail halfway. */
@@ -189,7 +147,7 @@ static void report(FILE *file, const struct arguments *arguments,
 
 static int run_set(struct cluster *cluster, const struct arguments *arguments)
 {
-    struct app_manifest manifest = {0};
+    SCOPED(app_manifest) manifest = {0};
     int code = prepare(cluster, arguments, &manifest);
     if (code == 0) {
         code = set_up(cluster, arguments, &manifest);
@@ -199,7 +157,6 @@ static int run_set(struct cluster *cluster, const struct arguments *arguments)
     } else if (code == 0) {
         report(stdout, arguments, &manifest);
     }
-    app_manifest_finish(&manifest);
     return code;
 }
 
@@ -247,18 +204,16 @@ static int create_token(struct cluster *cluster, const struct arguments *argumen
     request.name = field_of_text("app");
     request.user_id = bot_id;
     request.ttl_ms = arguments->ttl_ms;
-    ProtobufCMessage *response;
-    const int code = call_for_bot(cluster, bot_id, ACCOUNTS_PATH("CreateToken"), &request.base,
-                                  &raftogram__v1__create_token_response__descriptor, &response);
+    SCOPED_PROTO Raftogram__V1__CreateTokenResponse *response = NULL;
+    const int code = call_for_bot(cluster, bot_id, "CreateToken", &request.base, &response);
     if (code != 0) {
         return code;
     }
     if (arguments->is_json) {
-        output_json(response, NULL);
+        output_json(&response->base, NULL);
     } else {
-        print_variables((const void *)response);
+        print_variables(response);
     }
-    protobuf_c_message_free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -287,8 +242,7 @@ static int add(struct cluster *cluster, const struct arguments *arguments,
         field_of_text(arguments->name != NULL ? arguments->name : manifest->display_name);
     request.roles = roles.names;
     request.n_roles = roles.count;
-    code = call_for_bot(cluster, request.user_id, ACCOUNTS_PATH("CreateBot"), &request.base,
-                        &raftogram__v1__user_response__descriptor, NULL);
+    code = call_for_bot(cluster, request.user_id, "CreateBot", &request.base, NULL);
     if (only_sends) {
         accounts_say(stderr,
                      "note: the manifest asks to read no public channel, so the bot gets the "
@@ -314,13 +268,9 @@ static int add(struct cluster *cluster, const struct arguments *arguments,
 
 static int run_add(struct cluster *cluster, const struct arguments *arguments)
 {
-    struct app_manifest manifest = {.is_new = true};
+    SCOPED(app_manifest) manifest = {.is_new = true};
     int code = prepare(cluster, arguments, &manifest);
-    if (code == 0) {
-        code = add(cluster, arguments, &manifest);
-    }
-    app_manifest_finish(&manifest);
-    return code;
+    return code != 0 ? code : add(cluster, arguments, &manifest);
 }
 
 static int run_bind(struct cluster *cluster, const struct arguments *arguments)
@@ -329,18 +279,10 @@ static int run_bind(struct cluster *cluster, const struct arguments *arguments)
     request.bot_id = arguments->operands[1];
     request.name = arguments->operands[2] + (arguments->operands[2][0] == '#');
     request.channel_id = arguments->operand_count > 3 ? arguments->operands[3] : request.channel_id;
-    const struct cluster_call call = {.kind = CALL_ONCE,
-                                      .path = "/raftogram.v1.Apps/BindChannelName",
-                                      .request = &request.base,
-                                      .response =
-                                          &raftogram__v1__bind_channel_name_response__descriptor};
-    ProtobufCMessage *response;
-    const int code = cluster_call(cluster, &call, &response);
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
+    const int code = CLUSTER_CALL(cluster, CALL_ONCE, "BindChannelName", &request.base, &response);
     if (code == 0 && arguments->is_json) {
         output_json(response, NULL);
-    }
-    if (code == 0) {
-        protobuf_c_message_free_unpacked(response, NULL);
     }
     return code;
 }
@@ -356,15 +298,7 @@ static const struct action actions[] = {
 
 static int run_app(struct cluster *cluster, const struct arguments *arguments)
 {
-    const struct action *action =
-        action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
-    if (action == NULL) {
-        complain("app is followed by add, set, list, token or bind, not by \"%s\"; see "
-                 "raftogramctl app -h",
-                 arguments->operands[0]);
-        return EXIT_USAGE;
-    }
-    return action_run(action, cluster, arguments);
+    return action_dispatch(actions, sizeof(actions) / sizeof(actions[0]), cluster, arguments);
 }
 
 const struct verb verb_app = {

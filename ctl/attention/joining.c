@@ -8,16 +8,13 @@
 
 #include <string.h>
 
-#define SERVICE "/raftogram.v1.Messenger/"
-
 /* Makes a call that responds with the channel. People read `before`, its id and `after`. */
 static int change(struct cluster *cluster, const struct arguments *arguments, enum call_kind kind,
-                  const char *path, const ProtobufCMessage *request, const char *before,
+                  const char *method, const ProtobufCMessage *request, const char *before,
                   const char *after)
 {
-    Raftogram__V1__ChannelResponse *response;
-    int code = channel_call(cluster, kind, path, arguments->operands[1], request,
-                            &raftogram__v1__channel_response__descriptor, &response);
+    SCOPED_PROTO Raftogram__V1__ChannelResponse *response = NULL;
+    int code = channel_call(cluster, kind, method, arguments->operands[1], request, &response);
     if (code != 0) {
         return code;
     }
@@ -26,7 +23,6 @@ static int change(struct cluster *cluster, const struct arguments *arguments, en
     } else if (response->channel != NULL) {
         channel_show(arguments, response->channel);
     }
-    raftogram__v1__channel_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -34,13 +30,13 @@ int joining_join(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__JoinChannelRequest request = RAFTOGRAM__V1__JOIN_CHANNEL_REQUEST__INIT;
     request.channel_id = arguments->operands[1];
-    return change(cluster, arguments, CALL_REPEATABLE, SERVICE "JoinChannel", &request.base,
-                  "you joined ", "");
+    return change(cluster, arguments, CALL_REPEATABLE, "JoinChannel", &request.base, "you joined ",
+                  "");
 }
 
 int joining_leave(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__ListChannelsResponse *page;
+    SCOPED_PROTO Raftogram__V1__ListChannelsResponse *page = NULL;
     int code = channel_find(cluster, arguments->operands[1], &page);
     if (code != 0) {
         return code;
@@ -48,7 +44,6 @@ int joining_leave(struct cluster *cluster, const struct arguments *arguments)
     bool is_public = page != NULL && !page->channels[0]->is_private;
     const bool has_owner = page != NULL && !is_public && !page->channels[0]->is_direct;
     const bool is_last = has_owner && page->channels[0]->member_count == 1;
-    raftogram__v1__list_channels_response__free_unpacked(page, NULL);
     if (!is_public) {
         code = conversation_remove_member(cluster, arguments);
         if (code == 0 && is_last) {
@@ -61,8 +56,8 @@ int joining_leave(struct cluster *cluster, const struct arguments *arguments)
     }
     Raftogram__V1__LeaveChannelRequest request = RAFTOGRAM__V1__LEAVE_CHANNEL_REQUEST__INIT;
     request.channel_id = arguments->operands[1];
-    return change(cluster, arguments, CALL_REPEATABLE, SERVICE "LeaveChannel", &request.base,
-                  "you left ", "");
+    return change(cluster, arguments, CALL_REPEATABLE, "LeaveChannel", &request.base, "you left ",
+                  "");
 }
 
 int joining_set_archived(struct cluster *cluster, const struct arguments *arguments)
@@ -70,7 +65,7 @@ int joining_set_archived(struct cluster *cluster, const struct arguments *argume
     Raftogram__V1__ArchiveChannelRequest request = RAFTOGRAM__V1__ARCHIVE_CHANNEL_REQUEST__INIT;
     request.channel_id = arguments->operands[1];
     request.is_archived = strcmp(arguments->operands[0], "archive") == 0;
-    return change(cluster, arguments, CALL_ONCE, SERVICE "ArchiveChannel", &request.base, "",
+    return change(cluster, arguments, CALL_ONCE, "ArchiveChannel", &request.base, "",
                   request.is_archived ? " is archived" : " is not archived");
 }
 
@@ -80,6 +75,6 @@ int joining_set_default(struct cluster *cluster, const struct arguments *argumen
         RAFTOGRAM__V1__SET_CHANNEL_DEFAULT_REQUEST__INIT;
     request.channel_id = arguments->operands[1];
     request.is_default = strcmp(arguments->operands[0], "default") == 0;
-    return change(cluster, arguments, CALL_ONCE, SERVICE "SetChannelDefault", &request.base,
+    return change(cluster, arguments, CALL_ONCE, "SetChannelDefault", &request.base,
                   request.is_default ? "new accounts join " : "new accounts do not join ", "");
 }

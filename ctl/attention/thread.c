@@ -1,6 +1,7 @@
 /* Sends and reads replies in a thread. */
 #include "attention/thread.h"
 
+#include "base/memory.h"
 #include "channels/channel.h"
 
 void thread_set_reply(const struct arguments *arguments, Raftogram__V1__SendMessageRequest *request)
@@ -18,27 +19,35 @@ static int read_replies(struct cluster *cluster, const Raftogram__V1__ReadHistor
     request.root_sequence = root;
     request.after_sequence = range->after_sequence;
     request.limit = range->limit;
-    /* The two responses have `messages` and `has_more` under the same field numbers. */
-    return channel_call(cluster, CALL_READ, "/raftogram.v1.Messenger/ReadThread",
-                        request.channel_id, &request.base,
-                        &raftogram__v1__read_history_response__descriptor, out);
+    SCOPED_PROTO Raftogram__V1__ReadThreadResponse *replies = NULL;
+    const int code =
+        channel_call(cluster, CALL_READ, "ReadThread", request.channel_id, &request.base, &replies);
+    if (code != 0) {
+        return code;
+    }
+    Raftogram__V1__ReadHistoryResponse *page = NEW(*page);
+    raftogram__v1__read_history_response__init(page);
+    page->messages = replies->messages;
+    page->n_messages = replies->n_messages;
+    page->has_more = replies->has_more;
+    replies->messages = NULL;
+    replies->n_messages = 0;
+    *out = page;
+    return 0;
 }
 
 /* Finds the root of the thread that a message is a reply in; 0: it is none. */
 static int find_root(struct cluster *cluster, char *channel_id, uint64_t sequence, uint64_t *out)
 {
     Raftogram__V1__ReadHistoryRequest request = RAFTOGRAM__V1__READ_HISTORY_REQUEST__INIT;
-    Raftogram__V1__ReadHistoryResponse *page;
+    SCOPED_PROTO Raftogram__V1__ReadHistoryResponse *page = NULL;
     request.channel_id = channel_id;
     request.before_sequence = sequence + 1;
     request.limit = 1;
-    int code =
-        channel_call(cluster, CALL_READ, "/raftogram.v1.Messenger/ReadHistory", channel_id,
-                     &request.base, &raftogram__v1__read_history_response__descriptor, &page);
+    int code = channel_call(cluster, CALL_READ, "ReadHistory", channel_id, &request.base, &page);
     if (code == 0) {
         bool is_found = page->n_messages > 0 && page->messages[0]->sequence == sequence;
         *out = is_found ? page->messages[0]->thread_sequence : 0;
-        protobuf_c_message_free_unpacked(&page->base, NULL);
     }
     return code;
 }

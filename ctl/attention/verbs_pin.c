@@ -10,12 +10,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define SERVICE "/raftogram.v1.Messenger/"
-
 static void print_pins(const Raftogram__V1__ListPinsResponse *response)
 {
-    static const char *const headers[] = {"PINNED BY", "SEQUENCE", "TIME", "AUTHOR", "MESSAGE"};
-    struct table table = {.headers = headers, .columns = 5};
+    SCOPED(table) table = TABLE("PINNED BY", "SEQUENCE", "TIME", "AUTHOR", "MESSAGE");
     SCOPED(buf) pinner = {};
     for (size_t i = 0; i < response->n_pins; i++) {
         const Raftogram__V1__Pin *pin = response->pins[i];
@@ -29,17 +26,15 @@ static void print_pins(const Raftogram__V1__ListPinsResponse *response)
         }
     }
     table_print(&table);
-    table_finish(&table);
 }
 
 static int run_list(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__ListPinsRequest request = RAFTOGRAM__V1__LIST_PINS_REQUEST__INIT;
-    Raftogram__V1__ListPinsResponse *response;
+    SCOPED_PROTO Raftogram__V1__ListPinsResponse *response = NULL;
     request.channel_id = arguments->operands[1];
     int code =
-        channel_call(cluster, CALL_READ, SERVICE "ListPins", request.channel_id, &request.base,
-                     &raftogram__v1__list_pins_response__descriptor, &response);
+        channel_call(cluster, CALL_READ, "ListPins", request.channel_id, &request.base, &response);
     if (code != 0) {
         return code;
     }
@@ -48,32 +43,26 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
     } else {
         print_pins(response);
     }
-    raftogram__v1__list_pins_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
 static int run_set(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__SetPinnedRequest request = RAFTOGRAM__V1__SET_PINNED_REQUEST__INIT;
-    ProtobufCMessage *response;
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
     request.channel_id = arguments->operands[1];
     request.is_pinned = strcmp(arguments->operands[0], "add") == 0;
     int code = arguments_read_sequence(arguments, arguments->operands[2], &request.sequence);
     if (code != 0) {
         return code;
     }
-    code = channel_call(cluster, CALL_ONCE, SERVICE "SetPinned", request.channel_id, &request.base,
-                        &raftogram__v1__set_pinned_response__descriptor, &response);
+    code =
+        channel_call(cluster, CALL_ONCE, "SetPinned", request.channel_id, &request.base, &response);
     if (code != 0) {
         return code;
     }
-    if (arguments->is_json) {
-        output_json(response, NULL);
-    } else {
-        accounts_say(stdout, "message %" PRIu64 " of %s is %s", request.sequence,
-                     request.channel_id, request.is_pinned ? "pinned" : "not pinned");
-    }
-    protobuf_c_message_free_unpacked(response, NULL);
+    accounts_report(arguments, response, "message %" PRIu64 " of %s is %s", request.sequence,
+                    request.channel_id, request.is_pinned ? "pinned" : "not pinned");
     return EXIT_DONE;
 }
 

@@ -10,19 +10,11 @@
 #include <stdio.h>
 #include <string.h>
 
-int channel_call(struct cluster *cluster, enum call_kind kind, const char *path,
-                 const char *channel_id, const ProtobufCMessage *request,
-                 const ProtobufCMessageDescriptor *response, void *out)
+int channel_call(struct cluster *cluster, enum call_kind kind, const char *method,
+                 const char *channel_id, const ProtobufCMessage *request, void *out)
 {
-    const struct cluster_call call = {
-        .kind = kind,
-        .path = path,
-        .what = channel_id[0] == '\0' ? NULL : "channel",
-        .name = channel_id,
-        .request = request,
-        .response = response,
-    };
-    return cluster_call(cluster, &call, out);
+    const char *what = channel_id[0] == '\0' ? NULL : "channel";
+    return CLUSTER_CALL(cluster, kind, method, request, out, .what = what, .name = channel_id);
 }
 
 int channel_find(struct cluster *cluster, const char *channel_id,
@@ -33,9 +25,7 @@ int channel_find(struct cluster *cluster, const char *channel_id,
     /* The id sorts before all longer ids that begin with it. */
     request.prefix = field_of_text(channel_id);
     request.limit = 1;
-    int code =
-        channel_call(cluster, CALL_READ, "/raftogram.v1.Messenger/ListChannels", channel_id,
-                     &request.base, &raftogram__v1__list_channels_response__descriptor, &page);
+    int code = channel_call(cluster, CALL_READ, "ListChannels", channel_id, &request.base, &page);
     if (code != 0) {
         return code;
     }
@@ -59,7 +49,7 @@ int channel_report_absent(const struct arguments *arguments, const char *channel
 
 int channel_find_end(struct cluster *cluster, const struct arguments *arguments, uint64_t *out)
 {
-    Raftogram__V1__ListChannelsResponse *page;
+    SCOPED_PROTO Raftogram__V1__ListChannelsResponse *page = NULL;
     int code = channel_find(cluster, arguments->operands[0], &page);
     if (code != 0) {
         return code;
@@ -68,7 +58,6 @@ int channel_find_end(struct cluster *cluster, const struct arguments *arguments,
         return channel_report_absent(arguments, arguments->operands[0]);
     }
     *out = page->channels[0]->last_sequence;
-    raftogram__v1__list_channels_response__free_unpacked(page, NULL);
     return 0;
 }
 
@@ -163,11 +152,10 @@ void channel_add_name(struct table *table, const Raftogram__V1__Channel *channel
 /* `owner` may be NULL. */
 static void print_channel(const Raftogram__V1__Channel *channel, const char *owner)
 {
-    static const char *const headers[] = {"FIELD", "VALUE"};
     const Raftogram__V1__Retention none = RAFTOGRAM__V1__RETENTION__INIT;
     const Raftogram__V1__Retention *retention =
         channel->retention != NULL ? channel->retention : &none;
-    struct table table = {.headers = headers, .columns = 2};
+    SCOPED(table) table = TABLE("FIELD", "VALUE");
     table_add_text(&table, "channel");
     table_add_text(&table, channel->channel_id);
     table_add_text(&table, "name");
@@ -206,7 +194,6 @@ static void print_channel(const Raftogram__V1__Channel *channel, const char *own
     add_if_set(&table, "default", channel->is_default);
     add_if_set(&table, "archived", channel->is_archived);
     table_print(&table);
-    table_finish(&table);
 }
 
 void channel_show(const struct arguments *arguments, const Raftogram__V1__Channel *channel)
@@ -235,12 +222,11 @@ int channel_show_with_owner(struct cluster *cluster, const struct arguments *arg
         channel_show(arguments, channel);
         return 0;
     }
-    struct member_pages pages = {.channel_id = channel->channel_id, .may_be_refused = true};
+    SCOPED(member_pages) pages = {.channel_id = channel->channel_id, .may_be_refused = true};
     const char *owner = NULL;
     while (owner == NULL && member_pages_next(cluster, &pages)) {
         owner = find_owner(pages.page);
     }
     print_channel(channel, owner);
-    member_pages_finish(&pages);
     return pages.code;
 }

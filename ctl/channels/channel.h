@@ -12,9 +12,8 @@
      OPTION(EXPIRE_NEWEST))
 
 /* As cluster_call(). Errors name the channel, unless its id is empty. */
-[[nodiscard]] int channel_call(struct cluster *cluster, enum call_kind kind, const char *path,
-                               const char *channel_id, const ProtobufCMessage *request,
-                               const ProtobufCMessageDescriptor *response, void *out);
+[[nodiscard]] int channel_call(struct cluster *cluster, enum call_kind kind, const char *method,
+                               const char *channel_id, const ProtobufCMessage *request, void *out);
 
 /* Finds the channel by ListChannels. The page owns it, and is NULL if the channel is absent or the
  * caller may not read it. */

@@ -9,14 +9,12 @@
 #include "channels/member_pages.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "client/pager.h"
 #include "files/attachments.h"
 #include "verbs.h"
-#include "json/json.h"
 
 #include <stdio.h>
 #include <string.h>
-
-#define SERVICE "/raftogram.v1.Messenger/"
 
 /* ---- lists of users ---- */
 
@@ -57,10 +55,7 @@ int conversation_read_users(char *const *lists, size_t count, struct users *out)
             return code;
         }
     }
-    if (buf_failed(&out->text)) {
-        complain("out of memory");
-        return EXIT_REFUSED;
-    }
+    require_memory(!buf_failed(&out->text));
     char *id = (char *)out->text.data;
     for (size_t i = 0; i < out->count; i++) {
         out->ids[i] = id;
@@ -99,25 +94,21 @@ static int find_members(struct cluster *cluster, char *channel_id, char *const *
 /* ---- changes ---- */
 
 int conversation_change(struct cluster *cluster, const struct arguments *arguments,
-                        enum call_kind kind, const char *path, const char *channel_id,
+                        enum call_kind kind, const char *method, const char *channel_id,
                         const ProtobufCMessage *request, const char *outcome)
 {
-    Raftogram__V1__ChannelResponse *response;
-    int code = channel_call(cluster, kind, path, channel_id, request,
-                            &raftogram__v1__channel_response__descriptor, &response);
+    SCOPED_PROTO Raftogram__V1__ChannelResponse *response = NULL;
+    int code = channel_call(cluster, kind, method, channel_id, request, &response);
     if (code != 0) {
         return code;
     }
     if (response->channel == NULL) {
         complain("the response has no channel");
-        code = EXIT_REFUSED;
-    } else if (arguments->is_json) {
-        output_json(&response->channel->base, NULL);
-    } else {
-        accounts_say(stdout, "%s %s", response->channel->channel_id, outcome);
+        return EXIT_REFUSED;
     }
-    protobuf_c_message_free_unpacked(&response->base, NULL);
-    return code;
+    accounts_report(arguments, &response->channel->base, "%s %s", response->channel->channel_id,
+                    outcome);
+    return EXIT_DONE;
 }
 
 int conversation_create(struct cluster *cluster, const struct arguments *arguments)
@@ -129,9 +120,12 @@ int conversation_create(struct cluster *cluster, const struct arguments *argumen
     Raftogram__V1__CreatePrivateChannelRequest request =
         RAFTOGRAM__V1__CREATE_PRIVATE_CHANNEL_REQUEST__INIT;
     Raftogram__V1__Retention retention = RAFTOGRAM__V1__RETENTION__INIT;
-    struct users users;
+    SCOPED(users) users = {};
     char *list = field_of_text(arguments->members);
     int code = conversation_read_users(&list, list[0] == '\0' ? 0 : 1, &users);
+    if (code != 0) {
+        return code;
+    }
     request.name =
         field_of_text(arguments->name != NULL ? arguments->name : arguments->operands[1]);
     request.topic = field_of_text(arguments->topic);
@@ -146,12 +140,8 @@ int conversation_create(struct cluster *cluster, const struct arguments *argumen
         arguments->is_since_join ? RAFTOGRAM__V1__HISTORY__SINCE_JOIN : RAFTOGRAM__V1__HISTORY__ALL;
     channel_set_retention(arguments, &retention);
     request.retention = (arguments->options & OPTIONS_OF_RETENTION) != 0 ? &retention : NULL;
-    if (code == 0) {
-        code = conversation_change(cluster, arguments, CALL_REPEATABLE,
-                                   SERVICE "CreatePrivateChannel", "", &request.base, "created");
-    }
-    buf_finish(&users.text);
-    return code;
+    return conversation_change(cluster, arguments, CALL_REPEATABLE, "CreatePrivateChannel", "",
+                               &request.base, "created");
 }
 
 int conversation_set_topic(struct cluster *cluster, const struct arguments *arguments)
@@ -159,8 +149,8 @@ int conversation_set_topic(struct cluster *cluster, const struct arguments *argu
     Raftogram__V1__SetTopicRequest request = RAFTOGRAM__V1__SET_TOPIC_REQUEST__INIT;
     request.channel_id = arguments->operands[1];
     request.topic = arguments->operands[2];
-    return conversation_change(cluster, arguments, CALL_ONCE, SERVICE "SetTopic",
-                               request.channel_id, &request.base,
+    return conversation_change(cluster, arguments, CALL_ONCE, "SetTopic", request.channel_id,
+                               &request.base,
                                request.topic[0] == '\0' ? "has no topic" : "has the new topic");
 }
 
@@ -186,7 +176,7 @@ int conversation_add_members(struct cluster *cluster, const struct arguments *ar
 {
     Raftogram__V1__AddChannelMembersRequest request =
         RAFTOGRAM__V1__ADD_CHANNEL_MEMBERS_REQUEST__INIT;
-    struct users users;
+    SCOPED(users) users = {};
     int code =
         conversation_read_users(arguments->operands + 2, arguments->operand_count - 2, &users);
     request.channel_id = arguments->operands[1];
@@ -196,14 +186,13 @@ int conversation_add_members(struct cluster *cluster, const struct arguments *ar
     if (code == 0 && !arguments->is_json) {
         code = find_members(cluster, request.channel_id, users.ids, users.count, was_member);
     }
-    if (code == 0) {
-        SCOPED(buf) outcome = {};
-        describe_addition(&users, was_member, &outcome);
-        code = conversation_change(cluster, arguments, CALL_ONCE, SERVICE "AddChannelMembers",
-                                   request.channel_id, &request.base, buf_text(&outcome));
+    if (code != 0) {
+        return code;
     }
-    buf_finish(&users.text);
-    return code;
+    SCOPED(buf) outcome = {};
+    describe_addition(&users, was_member, &outcome);
+    return conversation_change(cluster, arguments, CALL_ONCE, "AddChannelMembers",
+                               request.channel_id, &request.base, buf_text(&outcome));
 }
 
 int conversation_set_owner(struct cluster *cluster, const struct arguments *arguments)
@@ -215,7 +204,7 @@ int conversation_set_owner(struct cluster *cluster, const struct arguments *argu
         return refuse_empty_user();
     }
     /* A repeat would be refused, because the caller is no longer the owner. */
-    const int code = conversation_change(cluster, arguments, CALL_ONCE, SERVICE "SetChannelOwner",
+    const int code = conversation_change(cluster, arguments, CALL_ONCE, "SetChannelOwner",
                                          request.channel_id, &request.base, "has the new owner");
     if (code == 0) {
         accounts_say(stderr, "Any hooks of the former owner pause until the new one adopts them: "
@@ -252,10 +241,9 @@ int conversation_remove_member(struct cluster *cluster, const struct arguments *
     if (code != 0) {
         return code;
     }
-    ProtobufCMessage *response;
-    code = channel_call(cluster, CALL_ONCE, SERVICE "RemoveChannelMember", request.channel_id,
-                        &request.base, &raftogram__v1__remove_channel_member_response__descriptor,
-                        &response);
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
+    code = channel_call(cluster, CALL_ONCE, "RemoveChannelMember", request.channel_id,
+                        &request.base, &response);
     if (code != 0) {
         return code;
     }
@@ -266,47 +254,35 @@ int conversation_remove_member(struct cluster *cluster, const struct arguments *
     } else {
         accounts_say(stdout, "%s is no longer a member of %s", request.user_id, request.channel_id);
     }
-    protobuf_c_message_free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
 /* ---- members ---- */
 
-/* All pages together are one table, or one JSON object. */
-static void print_members(const Raftogram__V1__ListChannelMembersResponse *page, bool is_json,
-                          bool is_first, struct table *table)
+static void add_member(struct table *table, const void *item)
 {
-    if (is_json) {
-        SCOPED(buf) text = {};
-        buf_append_text(&text, is_first ? "{\"members\":[" : "");
-        for (size_t i = 0; i < page->n_members; i++) {
-            buf_append_text(&text, is_first && i == 0 ? "" : ",");
-            json_encode(&page->members[i]->base, JSON_NAMES_CAMEL, &text);
-        }
-        output_json_text(buf_text(&text));
-        return;
-    }
-    for (size_t i = 0; i < page->n_members; i++) {
-        table_add_text(table, page->members[i]->user_id);
-        table_add_text(table, page->members[i]->is_owner ? "owner" : "member");
-        table_add_number(table, page->members[i]->first_sequence);
-    }
-    table_print(table);
+    const Raftogram__V1__ChannelMember *member = item;
+    table_add_text(table, member->user_id);
+    table_add_text(table, member->is_owner ? "owner" : "member");
+    table_add_number(table, member->first_sequence);
 }
 
 int conversation_list_members(struct cluster *cluster, const struct arguments *arguments)
 {
-    static const char *const headers[] = {"USER", "ROLE", "FIRST"};
-    struct table table = {.headers = headers, .columns = 3};
-    struct member_pages pages = {.channel_id = arguments->operands[1]};
-    for (bool is_first = true; member_pages_next(cluster, &pages); is_first = false) {
-        print_members(pages.page, arguments->is_json, is_first, &table);
-    }
-    if (arguments->is_json && pages.code == 0) {
-        puts("],\"hasMore\":false}");
-    }
-    table_finish(&table);
-    return pages.code;
+    Raftogram__V1__ListChannelMembersRequest request =
+        RAFTOGRAM__V1__LIST_CHANNEL_MEMBERS_REQUEST__INIT;
+    request.channel_id = arguments->operands[1];
+    SCOPED(pager) pager = {
+        .cluster = cluster,
+        .call = {.method = "ListChannelMembers",
+                 .request = &request.base,
+                 .what = "channel",
+                 .name = request.channel_id},
+        .is_json = arguments->is_json,
+        .table = TABLE("USER", "ROLE", "FIRST"),
+        .add_row = add_member,
+    };
+    return pager_print(&pager);
 }
 
 /* ---- dm ---- */
@@ -315,33 +291,20 @@ static int open_direct(struct cluster *cluster, const struct arguments *argument
                        Raftogram__V1__OpenDirectResponse **out)
 {
     Raftogram__V1__OpenDirectRequest request = RAFTOGRAM__V1__OPEN_DIRECT_REQUEST__INIT;
-    struct users users;
+    SCOPED(users) users = {};
     int code = conversation_read_users(arguments->operands, 1, &users);
     request.user_ids = users.ids;
     request.n_user_ids = users.count;
-    if (code == 0) {
-        code = channel_call(cluster, CALL_REPEATABLE, SERVICE "OpenDirect", "", &request.base,
-                            &raftogram__v1__open_direct_response__descriptor, out);
-    }
-    buf_finish(&users.text);
-    return code;
+    return code != 0 ? code
+                     : CLUSTER_CALL(cluster, CALL_REPEATABLE, "OpenDirect", &request.base, out);
 }
 
 /* The message is stored already, so a failure of this call is not reported. */
 static void warn_of_leavers(struct cluster *cluster, const struct arguments *arguments,
                             const Raftogram__V1__Channel *channel)
 {
-    Raftogram__V1__GetUsersRequest request = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
-    request.user_ids = channel->member_ids;
-    request.n_user_ids = channel->n_member_ids;
-    const struct cluster_call call = {
-        .path = ACCOUNTS_PATH("GetUsers"),
-        .request = &request.base,
-        .response = &raftogram__v1__get_users_response__descriptor,
-    };
-    struct answer answer;
-    Raftogram__V1__GetUsersResponse *found = (void *)cluster_call_at(
-        cluster, cluster_current(cluster), &call, arguments->timeout_ms, &answer);
+    SCOPED_PROTO Raftogram__V1__GetUsersResponse *found =
+        accounts_try_users(cluster, arguments, channel->member_ids, channel->n_member_ids);
     (void)fflush(stdout);
     for (size_t i = 0; found != NULL && i < found->n_users; i++) {
         const Raftogram__V1__User *user = found->users[i];
@@ -351,7 +314,6 @@ static void warn_of_leavers(struct cluster *cluster, const struct arguments *arg
             accounts_say(stderr, "%s is disabled, and cannot read this now.", user->user_id);
         }
     }
-    raftogram__v1__get_users_response__free_unpacked(found, NULL);
 }
 
 static int run_dm(struct cluster *cluster, const struct arguments *arguments)
@@ -371,7 +333,7 @@ static int run_dm(struct cluster *cluster, const struct arguments *arguments)
     if (code != 0) {
         return code;
     }
-    Raftogram__V1__OpenDirectResponse *response;
+    SCOPED_PROTO Raftogram__V1__OpenDirectResponse *response = NULL;
     code = open_direct(cluster, arguments, &response);
     if (code != 0) {
         return code;
@@ -386,12 +348,9 @@ static int run_dm(struct cluster *cluster, const struct arguments *arguments)
         if (code == 0) {
             warn_of_leavers(cluster, arguments, response->channel);
         }
-    } else if (arguments->is_json) {
-        output_json(&response->channel->base, NULL);
     } else {
-        accounts_say(stdout, "%s", response->channel->channel_id);
+        accounts_report(arguments, &response->channel->base, "%s", response->channel->channel_id);
     }
-    protobuf_c_message_free_unpacked(&response->base, NULL);
     return code;
 }
 

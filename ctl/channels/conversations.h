@@ -14,15 +14,21 @@ struct users {
     size_t count;
 };
 
+static inline void users_finish(struct users *users)
+{
+    buf_finish(&users->text);
+}
+
 /* Splits lists with commas between ids. Returns 0, or an exit code after a line on stderr. Finish
- * `out->text` in every case. */
+ * `out` in every case. */
 [[nodiscard]] int conversation_read_users(char *const *lists, size_t count, struct users *out);
 /* Adds the ids to a table as one cell; "-" for none. */
 void conversation_add_users_cell(struct table *table, char *const *ids, size_t count);
 /* Calls a method that returns the channel. Prints it as JSON, or else its id and `outcome`. */
 [[nodiscard]] int conversation_change(struct cluster *cluster, const struct arguments *arguments,
-                                      enum call_kind kind, const char *path, const char *channel_id,
-                                      const ProtobufCMessage *request, const char *outcome);
+                                      enum call_kind kind, const char *method,
+                                      const char *channel_id, const ProtobufCMessage *request,
+                                      const char *outcome);
 
 /* The cluster chooses the id, so the operand is the name. */
 [[nodiscard]] int conversation_create(struct cluster *cluster, const struct arguments *arguments);

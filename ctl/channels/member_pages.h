@@ -2,7 +2,7 @@
 #ifndef RAFTOGRAM_CTL_MEMBER_PAGES_H
 #define RAFTOGRAM_CTL_MEMBER_PAGES_H
 
-#include "client/cluster.h"
+#include "client/pager.h"
 #include "raftogram/v1/messaging.pb-c.h"
 
 struct member_pages {
@@ -10,6 +10,10 @@ struct member_pages {
     bool may_be_refused; /* then a channel that is absent or forbidden has no page, and no error */
     Raftogram__V1__ListChannelMembersResponse *page;
     int code; /* the exit code of a failed call */
+
+    Raftogram__V1__ListChannelMembersRequest request;
+    struct answer refusal;
+    struct pager pager;
 };
 
 /* Replaces the page with the next one. Returns false, and leaves no page, after the last. */

@@ -11,13 +11,13 @@
 #include "cli/field.h"
 #include "cli/output.h"
 #include "cli/prompt.h"
+#include "client/pager.h"
 #include "make_private/make_private.h"
 #include "policy/policy.h"
 #include "raftogram/v1/messaging.pb-c.h"
 #include "retention/policy.h"
 #include "trash/trash.h"
 #include "verbs.h"
-#include "json/json.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,8 +25,6 @@
 #include <string.h>
 #include <strings.h>
 
-#define SERVICE "/raftogram.v1.Messenger/"
-#define PAGE_CHANNELS_MAX 1000 /* of one ListChannels */
 #define KIND(name) RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__KIND__##name
 #define KIND_COUNT 3
 #define OPTIONS_OF_FILTER (OPTION(KINDS) | OPTION(DEFAULT_ONLY) | OPTION(MEMBER_ID))
@@ -37,45 +35,14 @@
 
 /* ---- channels ---- */
 
-static const char *const channel_headers[] = {"CHANNEL", "NAME", "MESSAGES", "FIRST", "LAST"};
-
-static void print_channels(struct table *table, Raftogram__V1__ListChannelsResponse *page)
+static void add_row(struct table *table, const void *item)
 {
-    for (size_t i = 0; i < page->n_channels; i++) {
-        const Raftogram__V1__Channel *channel = page->channels[i];
-        uint64_t count = channel->last_sequence + 1 - channel->first_sequence;
-        table_add_text(table, channel->channel_id);
-        channel_add_name(table, channel);
-        table_add_number(table, count);
-        table_add_number(table, channel->first_sequence);
-        table_add_number(table, channel->last_sequence);
-    }
-    table_print(table);
-}
-
-/* Prints the elements of one page. All pages together are one JSON object. */
-static void print_channels_json(const Raftogram__V1__ListChannelsResponse *page, bool is_first)
-{
-    SCOPED(buf) text = {};
-    for (size_t i = 0; i < page->n_channels; i++) {
-        if (!is_first || i > 0) {
-            buf_append_byte(&text, ',');
-        }
-        json_encode(&page->channels[i]->base, JSON_NAMES_CAMEL, &text);
-    }
-    output_json_text(buf_text(&text));
-}
-
-static int list_page(struct cluster *cluster, const Raftogram__V1__ListChannelsRequest *request,
-                     Raftogram__V1__ListChannelsResponse **out)
-{
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = SERVICE "ListChannels",
-        .request = &request->base,
-        .response = &raftogram__v1__list_channels_response__descriptor,
-    };
-    return cluster_call(cluster, &call, (ProtobufCMessage **)out);
+    const Raftogram__V1__Channel *channel = item;
+    table_add_text(table, channel->channel_id);
+    channel_add_name(table, channel);
+    table_add_number(table, channel->last_sequence + 1 - channel->first_sequence);
+    table_add_number(table, channel->first_sequence);
+    table_add_number(table, channel->last_sequence);
 }
 
 /* `request->kinds` has space for all. */
@@ -132,43 +99,20 @@ static int run_channels(struct cluster *cluster, const struct arguments *argumen
     if ((arguments->options & OPTION(WATCH)) != 0) {
         return channel_watch(cluster, arguments);
     }
-    struct table table = {.headers = channel_headers, .columns = 5};
-    char after[CLUSTER_ID_BYTES_MAX + 1] = "";
-    uint32_t left = arguments->limit == 0 ? UINT32_MAX : arguments->limit;
-    bool has_more = true;
-    bool is_first = true;
     request.prefix = field_of_text(arguments->prefix);
     request.query = field_of_text(arguments->query);
     request.joined_only = (arguments->options & OPTION(JOINED)) != 0;
     request.default_only = (arguments->options & OPTION(DEFAULT_ONLY)) != 0;
     request.member_id = field_of_text(arguments->member_id);
-    request.after_channel_id = after;
-    while (code == 0 && has_more && left > 0) {
-        Raftogram__V1__ListChannelsResponse *page;
-        request.limit = left < PAGE_CHANNELS_MAX ? left : PAGE_CHANNELS_MAX;
-        code = list_page(cluster, &request, &page);
-        if (code != 0) {
-            break;
-        }
-        if (arguments->is_json) {
-            fputs(is_first ? "{\"channels\":[" : "", stdout);
-            print_channels_json(page, is_first);
-        } else {
-            print_channels(&table, page);
-        }
-        is_first = false;
-        left -= page->n_channels < left ? (uint32_t)page->n_channels : left;
-        has_more = page->has_more && page->n_channels > 0;
-        if (has_more) {
-            snprintf(after, sizeof(after), "%s", page->channels[page->n_channels - 1]->channel_id);
-        }
-        raftogram__v1__list_channels_response__free_unpacked(page, NULL);
-    }
-    if (arguments->is_json && code == 0) {
-        printf("],\"hasMore\":%s}\n", has_more ? "true" : "false");
-    }
-    table_finish(&table);
-    return code;
+    SCOPED(pager) pager = {
+        .cluster = cluster,
+        .call = {.method = "ListChannels", .request = &request.base},
+        .limit = arguments->limit,
+        .is_json = arguments->is_json,
+        .table = TABLE("CHANNEL", "NAME", "MESSAGES", "FIRST", "LAST"),
+        .add_row = add_row,
+    };
+    return pager_print(&pager);
 }
 
 const struct verb verb_channels = {
@@ -205,31 +149,23 @@ const struct verb verb_channels = {
 
 static void print_created(const Raftogram__V1__CreateChannelResponse *response)
 {
-    static const char *const headers[] = {"CHANNEL", "NAME", "CREATED"};
-    struct table table = {.headers = headers, .columns = 3};
+    SCOPED(table) table = TABLE("CHANNEL", "NAME", "CREATED");
     table_add_text(&table, response->channel_id);
     table_add_text(&table, response->name);
     table_add_text(&table, response->created ? "yes" : "no, it was there");
     table_print(&table);
-    table_finish(&table);
 }
 
 static int run_create_plain(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__CreateChannelRequest request = RAFTOGRAM__V1__CREATE_CHANNEL_REQUEST__INIT;
-    Raftogram__V1__CreateChannelResponse *response;
+    SCOPED_PROTO Raftogram__V1__CreateChannelResponse *response = NULL;
     request.channel_id = field_of_text(arguments->operands[0]);
     request.name = field_of_text(arguments->name);
-    const struct cluster_call call = {
-        /* Without an id, every call creates another channel. */
-        .kind = request.channel_id[0] == '\0' ? CALL_ONCE : CALL_REPEATABLE,
-        .path = SERVICE "CreateChannel",
-        .what = request.channel_id[0] == '\0' ? NULL : "channel",
-        .name = request.channel_id,
-        .request = &request.base,
-        .response = &raftogram__v1__create_channel_response__descriptor,
-    };
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    /* Without an id, every call creates another channel. */
+    const enum call_kind kind = request.channel_id[0] == '\0' ? CALL_ONCE : CALL_REPEATABLE;
+    int code =
+        channel_call(cluster, kind, "CreateChannel", request.channel_id, &request.base, &response);
     if (code != 0) {
         return code;
     }
@@ -238,7 +174,6 @@ static int run_create_plain(struct cluster *cluster, const struct arguments *arg
     } else {
         print_created(response);
     }
-    raftogram__v1__create_channel_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -275,19 +210,19 @@ static int explain_policy(struct cluster *cluster, const Raftogram__V1__Channel 
 
 static int run_info(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__ListChannelsResponse *page;
+    SCOPED_PROTO Raftogram__V1__ListChannelsResponse *page = NULL;
     int code = channel_find(cluster, arguments->operands[1], &page);
-    if (code == 0 && page == NULL) {
+    if (code != 0) {
+        return code;
+    }
+    if (page == NULL) {
         return channel_report_absent(arguments, arguments->operands[1]);
     }
-    if (code == 0) {
-        code = channel_show_with_owner(cluster, arguments, page->channels[0]);
-        if (code == 0 && !arguments->is_json && arguments_have_login(arguments)) {
-            code = explain_policy(cluster, page->channels[0]);
-        }
-        raftogram__v1__list_channels_response__free_unpacked(page, NULL);
+    code = channel_show_with_owner(cluster, arguments, page->channels[0]);
+    if (code != 0 || arguments->is_json || !arguments_have_login(arguments)) {
+        return code;
     }
-    return code;
+    return explain_policy(cluster, page->channels[0]);
 }
 
 /* ---- create, update ---- */
@@ -303,25 +238,19 @@ static int run_create(struct cluster *cluster, const struct arguments *arguments
         return EXIT_USAGE;
     }
     Raftogram__V1__CreateChannelRequest request = RAFTOGRAM__V1__CREATE_CHANNEL_REQUEST__INIT;
-    Raftogram__V1__CreateChannelResponse *response;
+    SCOPED_PROTO Raftogram__V1__CreateChannelResponse *response = NULL;
     Raftogram__V1__Retention retention = RAFTOGRAM__V1__RETENTION__INIT;
     request.channel_id = field_of_text(arguments->operands[1]);
     request.name = field_of_text(arguments->name);
     channel_set_retention(arguments, &retention);
     request.retention = (arguments->options & OPTIONS_OF_RETENTION) != 0 ? &retention : NULL;
     int code = channel_call(cluster, request.channel_id[0] == '\0' ? CALL_ONCE : CALL_REPEATABLE,
-                            SERVICE "CreateChannel", request.channel_id, &request.base,
-                            &raftogram__v1__create_channel_response__descriptor, &response);
+                            "CreateChannel", request.channel_id, &request.base, &response);
     if (code != 0) {
         return code;
     }
-    if (arguments->is_json) {
-        output_json(&response->base, NULL);
-    } else {
-        accounts_say(stdout, "%s %s", response->channel_id,
-                     response->created ? "created" : "was there");
-    }
-    raftogram__v1__create_channel_response__free_unpacked(response, NULL);
+    accounts_report(arguments, &response->base, "%s %s", response->channel_id,
+                    response->created ? "created" : "was there");
     return code;
 }
 
@@ -343,9 +272,8 @@ static int get_channel(struct cluster *cluster, const char *channel_id, Protobuf
     Raftogram__V1__UpdateChannelRequest request = RAFTOGRAM__V1__UPDATE_CHANNEL_REQUEST__INIT;
     Raftogram__V1__UpdateChannelResponse *response;
     request.channel_id = field_of_text(channel_id);
-    code =
-        channel_call(cluster, CALL_REPEATABLE, SERVICE "UpdateChannel", channel_id, &request.base,
-                     &raftogram__v1__update_channel_response__descriptor, &response);
+    code = channel_call(cluster, CALL_REPEATABLE, "UpdateChannel", channel_id, &request.base,
+                        &response);
     if (code == 0) {
         *owner = &response->base;
         *out = response->channel;
@@ -393,7 +321,7 @@ static int run_update(struct cluster *cluster, const struct arguments *arguments
         return EXIT_USAGE;
     }
     Raftogram__V1__Retention retention = RAFTOGRAM__V1__RETENTION__INIT;
-    ProtobufCMessage *owner = NULL;
+    SCOPED_PROTO ProtobufCMessage *owner = NULL;
     const Raftogram__V1__Channel *channel = NULL;
     int code = has_retention ? get_channel(cluster, channel_id, &owner, &channel) : 0;
     if (code != 0) {
@@ -406,22 +334,18 @@ static int run_update(struct cluster *cluster, const struct arguments *arguments
     code =
         channel != NULL && prompt_is_attended(arguments) ? confirm_limits(channel, &retention) : 0;
     if (code != 0) {
-        protobuf_c_message_free_unpacked(owner, NULL);
         return code;
     }
     Raftogram__V1__UpdateChannelRequest request = RAFTOGRAM__V1__UPDATE_CHANNEL_REQUEST__INIT;
-    Raftogram__V1__UpdateChannelResponse *response;
+    SCOPED_PROTO Raftogram__V1__UpdateChannelResponse *response = NULL;
     request.channel_id = field_of_text(channel_id);
     request.name = field_of_text(arguments->name);
     request.retention = has_retention ? &retention : NULL;
-    code =
-        channel_call(cluster, CALL_REPEATABLE, SERVICE "UpdateChannel", channel_id, &request.base,
-                     &raftogram__v1__update_channel_response__descriptor, &response);
+    code = channel_call(cluster, CALL_REPEATABLE, "UpdateChannel", channel_id, &request.base,
+                        &response);
     if (code == 0) {
         channel_show(arguments, response->channel);
-        raftogram__v1__update_channel_response__free_unpacked(response, NULL);
     }
-    protobuf_c_message_free_unpacked(owner, NULL);
     return code;
 }
 
@@ -441,7 +365,7 @@ static bool read_sequence(const char *text, uint64_t *out)
 static int run_purge(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__PurgeChannelRequest request = RAFTOGRAM__V1__PURGE_CHANNEL_REQUEST__INIT;
-    Raftogram__V1__PurgeChannelResponse *response;
+    SCOPED_PROTO Raftogram__V1__PurgeChannelResponse *response = NULL;
     request.channel_id = field_of_text(arguments->operands[1]);
     if (arguments->operand_count < 3 ||
         !read_sequence(arguments->operands[2], &request.up_to_sequence)) {
@@ -451,43 +375,31 @@ static int run_purge(struct cluster *cluster, const struct arguments *arguments)
     }
     int code = trash_confirm(arguments, "messages of", "");
     code = code != 0 ? code
-                     : channel_call(cluster, CALL_REPEATABLE, SERVICE "PurgeChannel",
-                                    request.channel_id, &request.base,
-                                    &raftogram__v1__purge_channel_response__descriptor, &response);
+                     : channel_call(cluster, CALL_REPEATABLE, "PurgeChannel", request.channel_id,
+                                    &request.base, &response);
     if (code != 0) {
         return code;
     }
-    if (arguments->is_json) {
-        output_json(&response->base, NULL);
-    } else {
-        accounts_say(stdout, "%s now begins at %" PRIu64, request.channel_id,
-                     response->first_sequence);
-    }
+    accounts_report(arguments, &response->base, "%s now begins at %" PRIu64, request.channel_id,
+                    response->first_sequence);
     accounts_say(stderr, "Purged messages do not go to the trash: they are removed for good.");
-    raftogram__v1__purge_channel_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
 static int run_delete(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__DeleteChannelRequest request = RAFTOGRAM__V1__DELETE_CHANNEL_REQUEST__INIT;
-    Raftogram__V1__DeleteChannelResponse *response;
+    SCOPED_PROTO Raftogram__V1__DeleteChannelResponse *response = NULL;
     request.channel_id = field_of_text(arguments->operands[1]);
     int code = trash_confirm(arguments, "the channel", ", with its messages, files and hooks");
     code = code != 0 ? code
-                     : channel_call(cluster, CALL_ONCE, SERVICE "DeleteChannel", request.channel_id,
-                                    &request.base,
-                                    &raftogram__v1__delete_channel_response__descriptor, &response);
+                     : channel_call(cluster, CALL_ONCE, "DeleteChannel", request.channel_id,
+                                    &request.base, &response);
     if (code != 0) {
         return code;
     }
-    if (arguments->is_json) {
-        output_json(&response->base, NULL);
-    } else {
-        accounts_say(stdout, "%s deleted", request.channel_id);
-    }
+    accounts_report(arguments, &response->base, "%s deleted", request.channel_id);
     accounts_say(stderr, "Its messages, files and hooks are removed for good.");
-    raftogram__v1__delete_channel_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 

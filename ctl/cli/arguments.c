@@ -104,10 +104,7 @@ static int read_past_time(const char *flag, const char *value, int64_t *out_unix
 
 static int add_value(struct mappings *out, const char *value)
 {
-    if (ARRAY_RESERVE(&out->values, out->count, &out->capacity) != 0) {
-        complain("out of memory");
-        return EXIT_REFUSED;
-    }
+    require_memory(ARRAY_RESERVE(&out->values, out->count, &out->capacity) == 0);
     out->values[out->count++] = value;
     return 0;
 }
@@ -389,10 +386,7 @@ static char *next_address(char **rest)
 static int take_addresses(struct arguments *arguments, const char *source, const char *text)
 {
     arguments->address_text = strdup(text);
-    if (arguments->address_text == NULL) {
-        complain("out of memory");
-        return EXIT_REFUSED;
-    }
+    require_memory(arguments->address_text != NULL);
     char *rest = arguments->address_text;
     while (rest != NULL) {
         char *address = next_address(&rest);
@@ -565,10 +559,7 @@ static int take_word(struct arguments *arguments, int flag, const struct option 
     }
     arguments->typed_flags[id] = word;
     char *value = optarg;
-    if (!repeats_note(&arguments->repeats, id, &value)) {
-        complain("out of memory");
-        return EXIT_REFUSED;
-    }
+    repeats_note(&arguments->repeats, id, &value);
     return take_flag(arguments, id, value);
 }
 

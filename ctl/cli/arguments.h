@@ -124,8 +124,7 @@ struct arguments {
     char paths[8][PATH_MAX];      /* the paths above, with ~ expanded */
 };
 
-/* Returns 0, or EXIT_USAGE (EXIT_REFUSED without memory) after a line on stderr. Finish `out` in
- * every case. */
+/* Returns 0, or EXIT_USAGE after a line on stderr. Finish `out` in every case. */
 int arguments_parse(int argc, char **argv, const struct verb *const *verbs, struct arguments *out);
 void arguments_finish(struct arguments *arguments);
 

@@ -16,6 +16,11 @@ struct password {
     struct buf text;
 };
 
+static inline void password_finish(struct password *password)
+{
+    buf_finish(&password->text);
+}
+
 bool prompt_has_terminal(void);
 /* Reads one line from the terminal, with echo. */
 [[nodiscard]] int prompt_line(const char *label, struct buf *out);

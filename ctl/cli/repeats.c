@@ -1,11 +1,13 @@
 /* Joins the values of list flags, and notices when another flag loses a value. */
 #include "cli/repeats.h"
 
+#include "cli/complain.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-bool repeats_note(struct repeats *repeats, enum flag_id id, char **value)
+void repeats_note(struct repeats *repeats, enum flag_id id, char **value)
 {
     enum flag_repeat repeat = flags[id].repeat;
     const char *text = *value != NULL ? *value : "true";
@@ -14,9 +16,8 @@ bool repeats_note(struct repeats *repeats, enum flag_id id, char **value)
     /* An empty value clears a list. */
     bool is_joined = is_new && repeat == REPEAT_JOINS && earlier[0] != '\0' && text[0] != '\0';
     char *now;
-    if (asprintf(&now, "%s%s%s", is_joined ? earlier : "", is_joined ? "," : "", text) < 0) {
-        return false;
-    }
+    require_memory(asprintf(&now, "%s%s%s", is_joined ? earlier : "", is_joined ? "," : "", text) >=
+                   0);
     if (is_new && !is_joined && earlier[0] != '\0') {
         repeats->is_replaced[id] = true;
     }
@@ -25,7 +26,6 @@ bool repeats_note(struct repeats *repeats, enum flag_id id, char **value)
     if (repeat == REPEAT_JOINS) {
         *value = now;
     }
-    return true;
 }
 
 void repeats_finish(struct repeats *repeats)

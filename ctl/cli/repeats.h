@@ -11,8 +11,8 @@ struct repeats {
 };
 
 /* Notes a flag. `*value` is NULL if it has none. For a list, `*value` becomes the whole list so
- * far, valid until the flag is noted again. Returns false without memory. */
-bool repeats_note(struct repeats *repeats, enum flag_id id, char **value);
+ * far, valid until the flag is noted again. */
+void repeats_note(struct repeats *repeats, enum flag_id id, char **value);
 void repeats_finish(struct repeats *repeats);
 
 #endif

@@ -23,8 +23,6 @@
 #include <string.h>
 #include <time.h>
 
-#define STATUS_PATH "/raftogram.v1.Cluster/Status"
-#define DISCOVER_PATH "/raftogram.v1.Cluster/Discover"
 #define TLS_NAME_VARIABLE "RAFTOGRAM_TLS_NAME"
 #define BACKOFF_MS_MIN 50
 #define BACKOFF_MS_MAX 400
@@ -402,11 +400,14 @@ static void fail_exchange(struct exchange *exchange, int error)
 /* Starts a call. `exchange` is zeroed, except for may_forward, and for its answer if there is no
  * channel. If the call cannot start, its answer says so. */
 static void exchange_start(struct exchange *exchange, struct crowd *crowd,
-                           struct rpc_channel *channel, const char *path, struct bytes request,
-                           const ProtobufCMessageDescriptor *descriptor, uint64_t deadline_ns)
+                           struct rpc_channel *channel, const struct cluster_call *call,
+                           struct bytes request, uint64_t deadline_ns)
 {
+    char path[METHOD_PATH_BYTES_MAX];
+    const ProtobufCMethodDescriptor *method = method_find(call->method, path);
+    CHECK(call->request == NULL || call->request->descriptor == method->input);
     exchange->crowd = crowd;
-    exchange->descriptor = descriptor;
+    exchange->descriptor = method->output;
     static const struct rpc_metadata forward = {"raftogram-forward", {"1", 1}};
     const struct rpc_client_options options = {.path = path,
                                                .deadline_ns = deadline_ns,
@@ -507,15 +508,14 @@ static bool is_any_of(const Google__Protobuf__Any *any, const char *type)
 static void read_detail(const Google__Protobuf__Any *any, struct answer *out)
 {
     if (is_any_of(any, "raftogram.v1.NotLeader")) {
-        Raftogram__V1__NotLeader *detail =
+        SCOPED_PROTO Raftogram__V1__NotLeader *detail =
             raftogram__v1__not_leader__unpack(NULL, any->value.len, any->value.data);
         if (detail != NULL) {
             out->is_not_leader = true;
             copy_text(out->leader, sizeof(out->leader), detail->leader_grpc_target);
-            raftogram__v1__not_leader__free_unpacked(detail, NULL);
         }
     } else if (is_any_of(any, "google.rpc.ErrorInfo")) {
-        Google__Rpc__ErrorInfo *detail =
+        SCOPED_PROTO Google__Rpc__ErrorInfo *detail =
             google__rpc__error_info__unpack(NULL, any->value.len, any->value.data);
         if (detail != NULL) {
             copy_text(out->reason, sizeof(out->reason), detail->reason);
@@ -527,7 +527,6 @@ static void read_detail(const Google__Protobuf__Any *any, struct answer *out)
                     out->retry_after_s = (uint32_t)strtoul(detail->metadata[i]->value, NULL, 10);
                 }
             }
-            google__rpc__error_info__free_unpacked(detail, NULL);
         }
     }
 }
@@ -602,7 +601,7 @@ void answer_of_result(const struct rpc_result *result, struct answer *out)
     if (result->details.size == 0) {
         return;
     }
-    Google__Rpc__Status *status =
+    SCOPED_PROTO Google__Rpc__Status *status =
         google__rpc__status__unpack(NULL, result->details.size, result->details.data);
     if (status == NULL) {
         return;
@@ -610,7 +609,6 @@ void answer_of_result(const struct rpc_result *result, struct answer *out)
     for (size_t i = 0; i < status->n_details; i++) {
         read_detail(status->details[i], out);
     }
-    google__rpc__status__free_unpacked(status, NULL);
 }
 
 enum answer_class answer_classify(const struct answer *answer)
@@ -681,8 +679,8 @@ void cluster_learn_members(struct cluster *cluster, const Raftogram__V1__StatusR
 static void start_status(struct rpc_channel *channel, struct crowd *crowd,
                          struct exchange *exchange, uint64_t deadline_ns)
 {
-    exchange_start(exchange, crowd, channel, STATUS_PATH, (struct bytes){"", 0},
-                   &raftogram__v1__status_response__descriptor, deadline_ns);
+    static const struct cluster_call call = {.method = "Status"};
+    exchange_start(exchange, crowd, channel, &call, (struct bytes){"", 0}, deadline_ns);
 }
 
 /* Starts those from `first` on: at once where the address is known, then the others. If all answers
@@ -967,9 +965,7 @@ int cluster_report_failures(struct cluster *cluster, const struct node_answer *a
 void cluster_free_answers(struct node_answer *answers, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        if (answers[i].status != NULL) {
-            raftogram__v1__status_response__free_unpacked(answers[i].status, NULL);
-        }
+        raftogram__v1__status_response__free_unpacked(answers[i].status, NULL);
     }
 }
 
@@ -1061,19 +1057,6 @@ static uint64_t attempt_deadline_ns(const struct cluster *cluster, const struct 
     return deadline_ns < attempts->deadline_ns ? deadline_ns : attempts->deadline_ns;
 }
 
-static void start_call(struct exchange *exchange, struct crowd *crowd, struct rpc_channel *channel,
-                       const struct cluster_call *call, struct bytes request, uint64_t deadline_ns)
-{
-    if (call->method == NULL) {
-        exchange_start(exchange, crowd, channel, call->path, request, call->response, deadline_ns);
-        return;
-    }
-    char path[METHOD_PATH_BYTES_MAX];
-    const ProtobufCMethodDescriptor *method = method_find(call->method, path);
-    CHECK(call->request == NULL || call->request->descriptor == method->input);
-    exchange_start(exchange, crowd, channel, path, request, method->output, deadline_ns);
-}
-
 static ProtobufCMessage *attempt(struct cluster *cluster, const struct cluster_call *call,
                                  struct bytes request, uint64_t deadline_ns, struct answer *answer)
 {
@@ -1082,7 +1065,7 @@ static ProtobufCMessage *attempt(struct cluster *cluster, const struct cluster_c
     struct exchange exchange = {.may_forward = cluster->is_forwarding};
     struct rpc_channel *channel =
         open_channel(cluster, cluster->current, deadline_ns, &exchange.answer);
-    start_call(&exchange, &crowd, channel, call, request, deadline_ns);
+    exchange_start(&exchange, &crowd, channel, call, request, deadline_ns);
     crowd_wait(&crowd, 1);
     crowd_finish(&crowd);
     exchange_release(&exchange);
@@ -1103,6 +1086,7 @@ static bool pack(const ProtobufCMessage *request, struct buf *out)
     if (request != NULL) {
         json_pack_protobuf(request, out);
     }
+    (void)buf_text(out); /* an empty request also needs an address */
     return !buf_failed(out);
 }
 
@@ -1159,8 +1143,8 @@ static void identify(struct cluster *cluster, size_t index)
     struct exchange exchange = {0};
     crowd_init(&crowd);
     struct rpc_channel *channel = open_any_channel(cluster, index, deadline_ns, &exchange.answer);
-    exchange_start(&exchange, &crowd, channel, DISCOVER_PATH, (struct bytes){"", 0},
-                   &raftogram__v1__discover_response__descriptor, deadline_ns);
+    static const struct cluster_call call = {.method = "Discover"};
+    exchange_start(&exchange, &crowd, channel, &call, (struct bytes){"", 0}, deadline_ns);
     crowd_wait(&crowd, 1);
     crowd_finish(&crowd);
     exchange_release(&exchange);
@@ -1511,7 +1495,7 @@ int cluster_start(struct cluster *cluster, const struct cluster_call *call, stru
     struct rpc_channel *channel =
         open_channel(cluster, cluster->current, deadline_ns, &pending->exchange.answer);
     crowd_init(&pending->crowd);
-    start_call(&pending->exchange, &pending->crowd, channel, call, request, deadline_ns);
+    exchange_start(&pending->exchange, &pending->crowd, channel, call, request, deadline_ns);
     list_push_back(&cluster->pendings, &pending->link);
     *out = pending;
     return 0;

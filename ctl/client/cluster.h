@@ -107,7 +107,6 @@ enum call_kind {
 struct cluster_call {
     enum call_kind kind;
     const char *method; /* "ListHolds". No two services have a method of the same name. */
-    const char *path;   /* with `response`, in place of `method`: /package.Service/Method */
     const char *what;   /* subject in the error text: "channel"; NULL: the cluster itself */
     const char *name;   /* the subject's id */
     /* The lines of input that the messages of the request came from; 0: none. */
@@ -122,7 +121,6 @@ struct cluster_call {
      * the response is NULL. */
     struct answer *refusal;
     const ProtobufCMessage *request; /* of the method's type (CHECKed); NULL: an empty one */
-    const ProtobufCMessageDescriptor *response;
     /* Finds the error inside an answer that gRPC calls OK, and writes it to `answer`; may be
      * NULL. */
     void (*judge)(const ProtobufCMessage *response, struct answer *answer);

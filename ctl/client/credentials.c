@@ -175,21 +175,17 @@ static bool replace(struct buf *current, struct buf *fresh)
 /* Takes the token of a later login, if that is of the same user in the same cluster. */
 static void read_stored_token(const struct stored_login *login, struct credentials *fresh)
 {
-    struct stored_login later;
+    SCOPED(stored_login) later = {};
     char error[STORED_LOGIN_ERROR_BYTES];
-    if (stored_login_read(&later, error) != 0) {
-        return;
-    }
-    if (stored_login_renews(&later, login)) {
+    if (stored_login_read(&later, error) == 0 && stored_login_renews(&later, login)) {
         credentials_set_token(fresh, later.token);
     }
-    stored_login_finish(&later);
 }
 
 bool credentials_reload(struct credentials *credentials)
 {
     const struct credential_files *files = &credentials->files;
-    struct credentials fresh = {
+    SCOPED(credentials) fresh = {
         .files = {if_regular(files->ca), if_regular(files->cert), files->key, files->token},
     };
     char error[ERROR_BYTES];
@@ -203,7 +199,6 @@ bool credentials_reload(struct credentials *credentials)
         has_changed |= replace(&credentials->key, &fresh.key);
         has_changed |= replace(&credentials->authorization, &fresh.authorization);
     }
-    credentials_finish(&fresh);
     return has_changed;
 }
 

@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define STATUS_PATH "/raftogram.v1.Cluster/Status"
 #define ESTABLISH_MS_MAX 2000 /* a node that takes longer is skipped */
 #define HEARTBEAT_MS "20000"  /* below the usual idle timeouts of proxies */
 #define CANCEL_MS_MAX 500
@@ -71,13 +70,12 @@ static void on_message(void *context, struct bytes message)
     if (follower->has_failed) {
         return;
     }
-    ProtobufCMessage *response =
+    SCOPED_PROTO ProtobufCMessage *response =
         protobuf_c_message_unpack(stream->response, NULL, message.size, message.data);
     follower->has_failed = response != NULL && !stream->print(stream->context, response);
     if (response == NULL || follower->has_failed) {
         rpc_client_cancel(follower->call);
     }
-    protobuf_c_message_free_unpacked(response, NULL);
     (void)fflush(stdout);
     if (ferror(stdout) != 0) {
         stop_wake();
@@ -231,24 +229,15 @@ static int follow_cluster(struct follower *follower)
 int follow_learn_cluster(struct cluster *cluster, const char *channel_id,
                          char cluster_id[CLUSTER_ID_BYTES_MAX + 1])
 {
-    Raftogram__V1__StatusRequest request = RAFTOGRAM__V1__STATUS_REQUEST__INIT;
-    Raftogram__V1__StatusResponse *status;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = STATUS_PATH,
-        .what = channel_id == NULL ? NULL : "channel",
-        .name = channel_id,
-        .may_be_forbidden = true,
-        .request = &request.base,
-        .response = &raftogram__v1__status_response__descriptor,
-    };
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&status);
+    SCOPED_PROTO Raftogram__V1__StatusResponse *status = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_READ, "Status", NULL, &status,
+                            .what = channel_id == NULL ? NULL : "channel", .name = channel_id,
+                            .may_be_forbidden = true);
     if (code != 0 || status == NULL) {
         return code;
     }
     cluster_learn_members(cluster, status);
     (void)snprintf(cluster_id, CLUSTER_ID_BYTES_MAX + 1, "%s", status->cluster_id);
-    raftogram__v1__status_response__free_unpacked(status, NULL);
     return 0;
 }
 

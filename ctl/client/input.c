@@ -24,14 +24,9 @@ static unsigned long ask_limit(struct cluster *cluster)
     if (request.payload.data == NULL) {
         return 0;
     }
-    const struct cluster_call call = {
-        .path = "/raftogram.v1.Messenger/SendMessage",
-        .request = &request.base,
-        .response = &raftogram__v1__send_message_response__descriptor,
-    };
     struct answer answer;
     protobuf_c_message_free_unpacked(
-        cluster_call_at(cluster, cluster_current(cluster), &call, PROBE_MS_MAX, &answer), NULL);
+        cluster_try(cluster, "SendMessage", &request.base, PROBE_MS_MAX, &answer), NULL);
     free(request.payload.data);
     const char *digits = strstr(answer.message, " bytes (limits.max_payload_bytes)");
     while (digits != NULL && digits > answer.message && digits[-1] != ' ') {

@@ -107,13 +107,15 @@ static void note_page(struct pager *pager)
     const struct items items = items_of(pager->page);
     const char **token = find_text(pager->page, "next_page_token");
     const protobuf_c_boolean *has_more = find_field(pager->page, "has_more", PROTOBUF_C_TYPE_BOOL);
-    pager->cursor = "";
     if (token != NULL) {
-        pager->cursor = *token; /* a page may be short or empty, so only this tells the end */
-    } else if (has_more != NULL && *has_more && items.count > 0) {
-        pager->cursor = id_of(items.field, items.values[items.count - 1]);
+        /* A page may be short or empty, so only the token tells the end. */
+        pager->cursor = *token;
+        pager->has_more = pager->cursor[0] != '\0';
+    } else {
+        CHECK(has_more != NULL);
+        pager->has_more = *has_more && items.count > 0;
+        pager->cursor = pager->has_more ? id_of(items.field, items.values[items.count - 1]) : "";
     }
-    pager->has_more = pager->cursor[0] != '\0';
     pager->count += items.count;
     pager->next_item = 0;
 }

@@ -137,7 +137,7 @@ int stored_login_read(struct stored_login *out, char error[STORED_LOGIN_ERROR_BY
 {
     *out = (struct stored_login){0};
     struct stat status;
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     /* A service user often has the HOME of another user, which it cannot enter. */
     int rc = find_path(out->path) && stat(out->path, &status) == 0 ? 0 : ERR_NOT_FOUND;
     if (rc == 0) {
@@ -146,7 +146,6 @@ int stored_login_read(struct stored_login *out, char error[STORED_LOGIN_ERROR_BY
     if (rc == 0) {
         rc = parse(&text, out, error);
     }
-    buf_finish(&text);
     if (rc != 0) {
         stored_login_finish(out);
     }
@@ -205,14 +204,13 @@ static char *format(const struct stored_login *login)
             return NULL;
         }
     }
-    json_t *json = json_pack("{si so sb ss ss sb}", "version", FORMAT_VERSION, "addresses",
-                             addresses, "forward", login->is_forwarding, "userId", login->user_id,
-                             "token", login->token, "isSession", login->is_session);
+    json_auto_t *json =
+        json_pack("{si so sb ss ss sb}", "version", FORMAT_VERSION, "addresses", addresses,
+                  "forward", login->is_forwarding, "userId", login->user_id, "token", login->token,
+                  "isSession", login->is_session);
     bool is_whole = json != NULL && (login->ca == NULL ||
                                      json_object_set_new(json, "ca", json_string(login->ca)) == 0);
-    char *text = is_whole ? json_dumps(json, JSON_INDENT(2)) : NULL;
-    json_decref(json);
-    return text;
+    return is_whole ? json_dumps(json, JSON_INDENT(2)) : NULL;
 }
 
 static int replace_file(const char *path, const char *text, char *error)

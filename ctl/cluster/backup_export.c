@@ -2,6 +2,7 @@
 #include "cluster/backup_export.h"
 
 #include "backup/contents.h"
+#include "base/arena.h"
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "chat/apps/extras.h"
@@ -19,7 +20,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -39,16 +39,6 @@ static int end_if_output_is_gone(void)
     return ferror(stdout) != 0 ? ERR_CLOSED : 0;
 }
 
-static char *text_of(struct bytes bytes)
-{
-    char *text = malloc(bytes.size + 1);
-    if (text != NULL) {
-        memcpy(text, bytes.data, bytes.size);
-        text[bytes.size] = '\0';
-    }
-    return text;
-}
-
 static int export_channel(void *context, const struct store_channel *channel)
 {
     struct exporting *exporting = context;
@@ -57,34 +47,34 @@ static int export_channel(void *context, const struct store_channel *channel)
     json_append_string(&exporting->before, conversation_plain_id(channel->id));
     buf_append_text(&exporting->before, ",");
     Raftogram__V1__Channel row = RAFTOGRAM__V1__CHANNEL__INIT;
-    char *id = text_of(conversation_plain_id(channel->id));
-    char *name = text_of(channel->name);
-    int rc = id == NULL || name == NULL || buf_failed(&exporting->before) ? ERR_NOMEM : 0;
+    SCOPED(arena) arena = {};
+    char *id = arena_text(&arena, conversation_plain_id(channel->id));
+    char *name = arena_text(&arena, channel->name);
+    int rc = arena.has_failed || buf_failed(&exporting->before) ? ERR_NOMEM : 0;
     if (rc == 0 && exporting->names != NULL) {
         rc = backup_names_add_channel(exporting->names, channel);
     }
-    if (rc == 0) {
-        row.channel_id = id;
-        row.name = name;
-        row.is_private = conversation_is_marked(channel->id);
-        const struct store_channel_state *state = &channel->state;
-        const struct store_retention *limits = &state->retention;
-        Raftogram__V1__Retention retention = RAFTOGRAM__V1__RETENTION__INIT;
-        retention.max_messages = limits->max_messages;
-        retention.max_bytes = limits->max_bytes;
-        retention.max_age_ms = limits->max_age_ms;
-        retention.dedupe_window_ms = limits->dedupe_window_ms;
-        retention.newest_case = RAFTOGRAM__V1__RETENTION__NEWEST_EXPIRE_NEWEST;
-        retention.expire_newest = limits->expire_newest != 0;
-        row.last_sequence = state->last_sequence;
-        row.first_sequence = state->trimmed_sequence + 1;
-        row.stored_bytes = state->total_bytes - state->trimmed_bytes;
-        row.retention = &retention;
-        output_json(&row.base, "\"type\":\"channel\",");
+    if (rc != 0) {
+        return rc;
     }
-    free(id);
-    free(name);
-    return rc == 0 ? end_if_output_is_gone() : rc;
+    row.channel_id = id;
+    row.name = name;
+    row.is_private = conversation_is_marked(channel->id);
+    const struct store_channel_state *state = &channel->state;
+    const struct store_retention *limits = &state->retention;
+    Raftogram__V1__Retention retention = RAFTOGRAM__V1__RETENTION__INIT;
+    retention.max_messages = limits->max_messages;
+    retention.max_bytes = limits->max_bytes;
+    retention.max_age_ms = limits->max_age_ms;
+    retention.dedupe_window_ms = limits->dedupe_window_ms;
+    retention.newest_case = RAFTOGRAM__V1__RETENTION__NEWEST_EXPIRE_NEWEST;
+    retention.expire_newest = limits->expire_newest != 0;
+    row.last_sequence = state->last_sequence;
+    row.first_sequence = state->trimmed_sequence + 1;
+    row.stored_bytes = state->total_bytes - state->trimmed_bytes;
+    row.retention = &retention;
+    output_json(&row.base, "\"type\":\"channel\",");
+    return end_if_output_is_gone();
 }
 
 /* Points to the ids of a list. Returns their number. */
@@ -198,10 +188,11 @@ static int export_message(void *context, const struct store_channel *channel,
 {
     struct exporting *exporting = context;
     Raftogram__V1__StoredMessage row = RAFTOGRAM__V1__STORED_MESSAGE__INIT;
-    char *author = text_of(message_author_id(message));
-    char *client_id = text_of(message_client_id(message));
-    char *sender = text_of(message_sender_id(message));
-    int rc = author == NULL || client_id == NULL || sender == NULL ? ERR_NOMEM : 0;
+    SCOPED(arena) arena = {};
+    char *author = arena_text(&arena, message_author_id(message));
+    char *client_id = arena_text(&arena, message_client_id(message));
+    char *sender = arena_text(&arena, message_sender_id(message));
+    int rc = arena.has_failed ? ERR_NOMEM : 0;
     if (rc == 0 && exporting->names != NULL) {
         rc = backup_names_add_user(exporting->names, message_author_id(message));
     }
@@ -210,46 +201,44 @@ static int export_message(void *context, const struct store_channel *channel,
                                 message_files(message), exporting->files_directory,
                                 &exporting->write_errno);
     }
-    if (rc == 0) {
-        struct backup_file_rows files;
-        row.n_files = backup_files_describe(message_files(message), &files);
-        row.files = files.messages;
-        row.sequence = message->sequence;
-        row.author_id = author;
-        row.payload = field_of_bytes(message_payload(message));
-        row.client_message_id = client_id;
-        row.timestamp_unix_ms = message->timestamp_ms;
-        row.kind = (Raftogram__V1__MessageKind)message->kind;
-        row.target_sequence = message->target_sequence;
-        row.is_deleted = message->is_deleted;
-        if (message->is_rewritten) {
-            row.revision_case = RAFTOGRAM__V1__STORED_MESSAGE__REVISION_IS_REWRITTEN;
-            row.is_rewritten = true;
-        }
-        if (message_is_imported(message)) {
-            row.origin_case = RAFTOGRAM__V1__STORED_MESSAGE__ORIGIN_IS_IMPORTED;
-            row.is_imported = true;
-        }
-        if (message->is_from_hook) {
-            row.source_case = RAFTOGRAM__V1__STORED_MESSAGE__SOURCE_IS_FROM_HOOK;
-            row.is_from_hook = true;
-        }
-        if (message->sender_size > 0) {
-            row.sender_case = RAFTOGRAM__V1__STORED_MESSAGE__SENDER_SENDER_ID;
-            row.sender_id = sender;
-        }
-        Raftogram__V1__Mentioned mentioned = RAFTOGRAM__V1__MENTIONED__INIT;
-        char *mentioned_ids[MESSAGE_MENTIONS_MAX];
-        describe_attention(message, &mentioned, mentioned_ids, &row);
-        struct extras_memory extras;
-        describe_extras(message, &extras, &row);
-        message_output_json(&row, buf_text(&exporting->before));
-        rc = backup_files_export_objects(exporting->store, exporting->read, message_files(message),
-                                         &exporting->bucket);
+    if (rc != 0) {
+        return rc;
     }
-    free(sender);
-    free(author);
-    free(client_id);
+    struct backup_file_rows files;
+    row.n_files = backup_files_describe(message_files(message), &files);
+    row.files = files.messages;
+    row.sequence = message->sequence;
+    row.author_id = author;
+    row.payload = field_of_bytes(message_payload(message));
+    row.client_message_id = client_id;
+    row.timestamp_unix_ms = message->timestamp_ms;
+    row.kind = (Raftogram__V1__MessageKind)message->kind;
+    row.target_sequence = message->target_sequence;
+    row.is_deleted = message->is_deleted;
+    if (message->is_rewritten) {
+        row.revision_case = RAFTOGRAM__V1__STORED_MESSAGE__REVISION_IS_REWRITTEN;
+        row.is_rewritten = true;
+    }
+    if (message_is_imported(message)) {
+        row.origin_case = RAFTOGRAM__V1__STORED_MESSAGE__ORIGIN_IS_IMPORTED;
+        row.is_imported = true;
+    }
+    if (message->is_from_hook) {
+        row.source_case = RAFTOGRAM__V1__STORED_MESSAGE__SOURCE_IS_FROM_HOOK;
+        row.is_from_hook = true;
+    }
+    if (message->sender_size > 0) {
+        row.sender_case = RAFTOGRAM__V1__STORED_MESSAGE__SENDER_SENDER_ID;
+        row.sender_id = sender;
+    }
+    Raftogram__V1__Mentioned mentioned = RAFTOGRAM__V1__MENTIONED__INIT;
+    char *mentioned_ids[MESSAGE_MENTIONS_MAX];
+    describe_attention(message, &mentioned, mentioned_ids, &row);
+    struct extras_memory extras;
+    describe_extras(message, &extras, &row);
+    message_output_json(&row, buf_text(&exporting->before));
+    rc = backup_files_export_objects(exporting->store, exporting->read, message_files(message),
+                                     &exporting->bucket);
     return rc == 0 ? end_if_output_is_gone() : rc;
 }
 
@@ -261,12 +250,11 @@ static int export_value(void *context, struct bytes key, struct bytes value)
     buf_append_text(&text, ",\"value\":");
     json_append_string(&text, value);
     buf_append_text(&text, "}\n");
-    int rc = buf_failed(&text) ? ERR_NOMEM : 0;
-    if (rc == 0) {
-        output_json_text(buf_text(&text));
-        rc = end_if_output_is_gone();
+    if (buf_failed(&text)) {
+        return ERR_NOMEM;
     }
-    return rc;
+    output_json_text(buf_text(&text));
+    return end_if_output_is_gone();
 }
 
 static int export_store(struct exporting *exporting, const char *files_path)
@@ -312,7 +300,7 @@ int backup_export(struct backup_file *backup, const char *files_path, bool has_r
     if (rc != 0) {
         return rc;
     }
-    struct backup_names names = {0};
+    SCOPED(backup_names) names = {};
     struct exporting exporting = {.backup = backup,
                                   .store = store,
                                   .files_directory = -1,
@@ -320,7 +308,6 @@ int backup_export(struct backup_file *backup, const char *files_path, bool has_r
     rc = export_store(&exporting, files_path);
     store->ops->close(store);
     buf_finish(&exporting.before);
-    backup_names_finish(&names);
     if (exporting.write_errno != 0) {
         snprintf(error, error_size, "cannot write files to %.900s: %s", files_path,
                  strerror(exporting.write_errno));

@@ -23,10 +23,8 @@ int backup_names_add_channel(struct backup_names *names, const struct store_chan
 {
     const uint64_t life = channel_life(channel->number, channel->state.created_index);
     const struct bytes plain_id = conversation_plain_id(channel->id);
-    json_t *id = json_stringn_nocheck(plain_id.data, plain_id.size);
-    int rc = add(&names->channels, (struct bytes){&life, sizeof(life)}, id);
-    json_decref(id);
-    return rc;
+    json_auto_t *id = json_stringn_nocheck(plain_id.data, plain_id.size);
+    return add(&names->channels, (struct bytes){&life, sizeof(life)}, id);
 }
 
 int backup_names_add_user(struct backup_names *names, struct bytes user_id)
@@ -38,13 +36,9 @@ int backup_names_add_user(struct backup_names *names, struct bytes user_id)
     }
     uint8_t subject[ACCOUNT_KEY_BYTES];
     account_subject_key(user_id, subject);
-    json_t *id = json_stringn_nocheck(user_id.data, user_id.size);
-    int rc = add(&names->users, reader_bytes, id);
-    if (rc == 0) {
-        rc = add(&names->users, (struct bytes){subject, sizeof(subject)}, id);
-    }
-    json_decref(id);
-    return rc;
+    json_auto_t *id = json_stringn_nocheck(user_id.data, user_id.size);
+    const int rc = add(&names->users, reader_bytes, id);
+    return rc != 0 ? rc : add(&names->users, (struct bytes){subject, sizeof(subject)}, id);
 }
 
 void backup_names_finish(struct backup_names *names)

@@ -8,6 +8,7 @@
 #include "cli/complain.h"
 #include "cli/stop.h"
 #include "client/transfer.h"
+#include "json/json.h"
 
 #define ROUNDS 2 /* one download can be wrong, although its object is right */
 
@@ -49,10 +50,7 @@ static int pack(void *context, bool is_first, struct buf *out, bool *is_last)
         objects[i].key = keys[i];
         objects[i].size_bytes = item->size_bytes;
     }
-    uint8_t *packed = buf_extend(out, protobuf_c_message_get_packed_size(&request.base));
-    if (packed != NULL) {
-        (void)protobuf_c_message_pack(&request.base, packed);
-    }
+    json_pack_protobuf(&request.base, out);
     *is_last = true;
     return stop_is_wanted() ? EXIT_REFUSED : 0;
 }

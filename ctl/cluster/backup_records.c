@@ -388,16 +388,14 @@ static int print_record(const struct record *record, struct backup_names *names)
         return 0;
     }
     SCOPED(buf) text = {};
-    json_t *line = describe(record, names);
+    json_auto_t *line = describe(record, names);
     json_append_value(&text, line);
-    json_decref(line);
     buf_append_byte(&text, '\n');
-    int rc = buf_failed(&text) ? ERR_NOMEM : 0;
-    if (rc == 0) {
-        output_json_text(buf_text(&text));
-        rc = ferror(stdout) != 0 ? ERR_CLOSED : 0;
+    if (buf_failed(&text)) {
+        return ERR_NOMEM;
     }
-    return rc;
+    output_json_text(buf_text(&text));
+    return ferror(stdout) != 0 ? ERR_CLOSED : 0;
 }
 
 int backup_records_export(struct store *store, struct store_read *read, struct backup_names *names)

@@ -22,7 +22,6 @@
 #include <libgen.h>
 #include <limits.h>
 #include <stdatomic.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -78,11 +77,10 @@ static void take_header(struct save *save, Raftogram__V1__BackupChunk *chunk)
 static void on_message(void *context, struct bytes message)
 {
     struct save *save = context;
-    Raftogram__V1__BackupChunk *chunk =
+    SCOPED_PROTO Raftogram__V1__BackupChunk *chunk =
         raftogram__v1__backup_chunk__unpack(NULL, message.size, message.data);
     if (chunk == NULL || save->write_error != 0) {
         rpc_client_cancel(save->call);
-        raftogram__v1__backup_chunk__free_unpacked(chunk, NULL);
         return;
     }
     if (chunk->header != NULL && save->header == NULL) {
@@ -93,7 +91,6 @@ static void on_message(void *context, struct bytes message)
     }
     save->bytes += chunk->data.len;
     progress_show(&save->progress, save->bytes);
-    raftogram__v1__backup_chunk__free_unpacked(chunk, NULL);
     if (save->write_error != 0) {
         rpc_client_cancel(save->call);
     }
@@ -159,11 +156,7 @@ static bool read_node(struct save *save, struct cluster *cluster, size_t index)
 static int read_cluster(struct save *save, struct cluster *cluster,
                         const struct arguments *arguments)
 {
-    struct node_answer *answers = calloc(CLUSTER_ADDRESSES_MAX, sizeof(*answers));
-    if (answers == NULL) {
-        complain("out of memory");
-        return EXIT_REFUSED;
-    }
+    struct node_answer answers[CLUSTER_ADDRESSES_MAX];
     size_t count = cluster_ask_all(cluster, arguments->timeout_ms, answers);
     struct answer last = answers[0].answer;
     size_t tried = 0;
@@ -182,7 +175,6 @@ static int read_cluster(struct save *save, struct cluster *cluster,
     char address[ADDRESS_BYTES_MAX + 1];
     snprintf(address, sizeof(address), "%s", answers[tried].address);
     cluster_free_answers(answers, count);
-    free(answers);
     if (stop_is_wanted() && last.code != GRPC_STATUS_OK) {
         complain("interrupted: nothing was saved");
         return EXIT_REFUSED;
@@ -404,9 +396,7 @@ int backup_save(struct cluster *cluster, const struct arguments *arguments, cons
     if (save.is_spooled && save.fd >= 0) {
         close(save.fd);
     }
-    if (save.header != NULL) {
-        raftogram__v1__backup_header__free_unpacked(save.header, NULL);
-    }
+    raftogram__v1__backup_header__free_unpacked(save.header, NULL);
     return code;
 }
 
@@ -415,9 +405,7 @@ int backup_save_to(struct cluster *cluster, const struct arguments *arguments, c
 {
     struct save save = {.path = name, .fd = fd};
     const int code = read_cluster(&save, cluster, arguments);
-    if (save.header != NULL) {
-        raftogram__v1__backup_header__free_unpacked(save.header, NULL);
-    }
+    raftogram__v1__backup_header__free_unpacked(save.header, NULL);
     return code;
 }
 

@@ -236,13 +236,12 @@ static void print_unfinished_upgrade(const Raftogram__V1__StatusResponse *status
 static void print_status(const struct node *nodes, size_t count,
                          const Raftogram__V1__StatusResponse *best, const char *leader_id)
 {
-    struct table table = {.headers = node_headers, .columns = NODE_COLUMNS};
+    SCOPED(table) table = {.headers = node_headers, .columns = NODE_COLUMNS};
     for (size_t i = 0; i < count; i++) {
         add_node(&table, &nodes[i], best);
     }
     table_print(&table);
-    table_finish(&table);
-    struct buf line = {0};
+    SCOPED(buf) line = {};
     text_append_printable(&line, bytes_of_text(best->cluster_id));
     printf("\ncluster %s, ", line.size == 0 ? "not formed yet" : buf_text(&line));
     buf_reset(&line);
@@ -257,7 +256,6 @@ static void print_status(const struct node *nodes, size_t count,
     } else {
         printf("has NO QUORUM: there is NO LEADER\n");
     }
-    buf_finish(&line);
     for (size_t i = 0; i < count; i++) {
         warnings_print(nodes[i].id, nodes[i].answer, leader_id != NULL);
     }
@@ -467,34 +465,30 @@ static int run_transfer_leader(struct cluster *cluster, const struct arguments *
 {
     Raftogram__V1__TransferLeadershipRequest request =
         RAFTOGRAM__V1__TRANSFER_LEADERSHIP_REQUEST__INIT;
-    Raftogram__V1__TransferLeadershipResponse *response;
+    SCOPED_PROTO Raftogram__V1__TransferLeadershipResponse *response = NULL;
     if (arguments->operand_count > 0) {
         request.target_node_id = arguments->operands[0];
     }
     const struct cluster_call call = {
         /* Without a target, each call moves leadership again. */
         .kind = arguments->operand_count > 0 ? CALL_REPEATABLE : CALL_ONCE,
-        .path = "/raftogram.v1.Cluster/TransferLeadership",
+        .method = "TransferLeadership",
         .what = arguments->operand_count > 0 ? "node" : NULL,
         .name = request.target_node_id,
         .request = &request.base,
-        .response = &raftogram__v1__transfer_leadership_response__descriptor,
     };
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    int code = cluster_call(cluster, &call, &response);
     if (code != 0) {
         return code;
     }
     if (arguments->is_json) {
         output_json(&response->base, NULL);
     } else {
-        static const char *const headers[] = {"LEADER", "TERM"};
-        struct table table = {.headers = headers, .columns = 2};
+        SCOPED(table) table = TABLE("LEADER", "TERM");
         table_add_text(&table, response->leader_id);
         table_add_number(&table, response->term);
         table_print(&table);
-        table_finish(&table);
     }
-    raftogram__v1__transfer_leadership_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 

@@ -31,15 +31,11 @@ static void report(const char *node_id, const Raftogram__V1__CompactResponse *re
 static int compact_node(struct cluster *cluster, const struct arguments *arguments, size_t index,
                         const char *node_id)
 {
-    const Raftogram__V1__CompactRequest request = RAFTOGRAM__V1__COMPACT_REQUEST__INIT;
-    const struct cluster_call call = {
-        .path = "/raftogram.v1.Cluster/Compact",
-        .request = &request.base,
-        .response = &raftogram__v1__compact_response__descriptor,
-    };
+    const struct cluster_call call = {.method = "Compact"};
     struct answer answer;
     uint64_t timeout_ms = arguments->has_timeout ? arguments->timeout_ms : COMPACT_TIMEOUT_MS;
-    ProtobufCMessage *response = cluster_call_at(cluster, index, &call, timeout_ms, &answer);
+    SCOPED_PROTO Raftogram__V1__CompactResponse *response =
+        cluster_call_at(cluster, index, &call, timeout_ms, &answer);
     if (response == NULL) {
         char subject[CLUSTER_SUBJECT_BYTES_MAX];
         cluster_describe("node", node_id, subject);
@@ -50,8 +46,7 @@ static int compact_node(struct cluster *cluster, const struct arguments *argumen
         }
         return answer.is_unconnected ? EXIT_UNAVAILABLE : EXIT_REFUSED;
     }
-    report(node_id, (const Raftogram__V1__CompactResponse *)response);
-    protobuf_c_message_free_unpacked(response, NULL);
+    report(node_id, response);
     if (!arguments->is_json) {
         printf("%s compacted\n", node_id);
         fflush(stdout);

@@ -7,30 +7,32 @@
 #include "verbs.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define STATUS_MS_MAX 2000
 
 /* ID=RAFT,GRPC[,HTTP]; the texts are parts of one copy. */
 struct member_text {
-    char *copy;
+    struct buf copy;
     char *node_id;
     char *addresses[3]; /* raft, gRPC, HTTP; the last may be "" */
 };
 
-/* Returns 0, or an exit code after a line on stderr. Owes free(out->copy) only on success. */
+static void member_text_finish(struct member_text *text)
+{
+    buf_finish(&text->copy);
+}
+
+/* Returns 0, or an exit code after a line on stderr. Finish `out` in every case. */
 static int read_member(const char *operand, struct member_text *out)
 {
     static char none[] = "";
     static const char *const names[] = {"raft", "gRPC", "HTTP"};
-    *out = (struct member_text){.copy = strdup(operand), .addresses = {none, none, none}};
-    if (out->copy == NULL) {
-        complain("out of memory");
-        return EXIT_REFUSED;
-    }
-    out->node_id = out->copy;
-    char *next = strchr(out->copy, '=');
+    *out = (struct member_text){.addresses = {none, none, none}};
+    buf_append(&out->copy, operand, strlen(operand) + 1);
+    require_memory(!buf_failed(&out->copy));
+    out->node_id = (char *)out->copy.data;
+    char *next = strchr(out->node_id, '=');
     size_t count = 0;
     if (next != NULL) {
         *next++ = '\0';
@@ -45,7 +47,6 @@ static int read_member(const char *operand, struct member_text *out)
     if (count < 2 || next != NULL || out->node_id[0] == '\0') {
         complain("%s: write ID=RAFT,GRPC or ID=RAFT,GRPC,HTTP, with addresses as host:port",
                  operand);
-        free(out->copy);
         return EXIT_USAGE;
     }
     for (size_t i = 0; i < count; i++) {
@@ -53,7 +54,6 @@ static int read_member(const char *operand, struct member_text *out)
         const char *reason = "";
         if (address_split(out->addresses[i], &address, &reason) != 0) {
             complain("%s: the %s address \"%s\" %s", operand, names[i], out->addresses[i], reason);
-            free(out->copy);
             return EXIT_USAGE;
         }
     }
@@ -64,9 +64,7 @@ static int read_member(const char *operand, struct member_text *out)
 
 static void print_members(Raftogram__V1__Member **members, size_t count)
 {
-    static const char *const headers[] = {"NODE", "ROLE", "STATE", "PROGRESS",
-                                          "RAFT", "GRPC", "HTTP"};
-    struct table table = {.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
+    SCOPED(table) table = TABLE("NODE", "ROLE", "STATE", "PROGRESS", "RAFT", "GRPC", "HTTP");
     for (size_t i = 0; i < count; i++) {
         char progress[16];
         snprintf(progress, sizeof(progress), "%u %%", (unsigned)members[i]->progress);
@@ -79,7 +77,6 @@ static void print_members(Raftogram__V1__Member **members, size_t count)
         table_add_text(&table, members[i]->http_addr);
     }
     table_print(&table);
-    table_finish(&table);
 }
 
 static void print_response(const Raftogram__V1__MembersResponse *response, bool is_json)
@@ -140,26 +137,16 @@ static int change(struct cluster *cluster, const struct arguments *arguments, co
                   enum call_kind kind, const char *node_id, const ProtobufCMessage *request,
                   bool is_last)
 {
-    char path[64];
-    snprintf(path, sizeof(path), "/raftogram.v1.Cluster/%s", method);
-    const struct cluster_call call = {
-        .kind = kind,
-        .path = path,
-        .what = "node",
-        .name = node_id,
-        .request = request,
-        .response = &raftogram__v1__members_response__descriptor,
-    };
-    ProtobufCMessage *response;
-    int code = cluster_call(cluster, &call, &response);
+    SCOPED_PROTO Raftogram__V1__MembersResponse *response = NULL;
+    int code =
+        CLUSTER_CALL(cluster, kind, method, request, &response, .what = "node", .name = node_id);
     if (code != 0) {
         return code;
     }
     if (is_last) {
-        print_response((const void *)response, arguments->is_json);
-        warn_of_sole_voter((const void *)response);
+        print_response(response, arguments->is_json);
+        warn_of_sole_voter(response);
     }
-    protobuf_c_message_free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -176,22 +163,20 @@ static Raftogram__V1__AddMemberRequest request_of(const struct member_text *text
 static int add(struct cluster *cluster, const struct arguments *arguments, const char *operand,
                bool is_last)
 {
-    struct member_text text;
+    SCOPED(member_text) text = {};
     int code = read_member(operand, &text);
     if (code != 0) {
         return code;
     }
     const Raftogram__V1__AddMemberRequest request = request_of(&text);
     const char *method = (arguments->options & OPTION(REPLICA)) != 0 ? "AddReplica" : "AddMember";
-    code = change(cluster, arguments, method, CALL_ONCE, text.node_id, &request.base, is_last);
-    free(text.copy);
-    return code;
+    return change(cluster, arguments, method, CALL_ONCE, text.node_id, &request.base, is_last);
 }
 
 static int update(struct cluster *cluster, const struct arguments *arguments, const char *operand,
                   bool is_last)
 {
-    struct member_text text;
+    SCOPED(member_text) text = {};
     int code = read_member(operand, &text);
     if (code != 0) {
         return code;
@@ -201,10 +186,8 @@ static int update(struct cluster *cluster, const struct arguments *arguments, co
     request.raft_addr = text.addresses[0];
     request.grpc_addr = text.addresses[1];
     request.http_addr = text.addresses[2];
-    code = change(cluster, arguments, "UpdateMember", CALL_REPEATABLE, text.node_id, &request.base,
+    return change(cluster, arguments, "UpdateMember", CALL_REPEATABLE, text.node_id, &request.base,
                   is_last);
-    free(text.copy);
-    return code;
 }
 
 static int take_out(struct cluster *cluster, const struct arguments *arguments, const char *operand,
@@ -237,7 +220,7 @@ static int replace(struct cluster *cluster, const struct arguments *arguments)
         complain("member replace takes OLD and ID=RAFT,GRPC[,HTTP]; see raftogramctl member -h");
         return EXIT_USAGE;
     }
-    struct member_text text;
+    SCOPED(member_text) text = {};
     int code = read_member(arguments->operands[2], &text);
     if (code != 0) {
         return code;
@@ -246,22 +229,19 @@ static int replace(struct cluster *cluster, const struct arguments *arguments)
     Raftogram__V1__ReplaceMemberRequest request = RAFTOGRAM__V1__REPLACE_MEMBER_REQUEST__INIT;
     request.old_node_id = arguments->operands[1];
     request.new_ = &new;
-    code = change(cluster, arguments, "ReplaceMember", CALL_ONCE, arguments->operands[1],
+    return change(cluster, arguments, "ReplaceMember", CALL_ONCE, arguments->operands[1],
                   &request.base, true);
-    free(text.copy);
-    return code;
 }
 
 /* A slip in the second of a pair must not leave the first one added. */
 static int check_members(const struct arguments *arguments)
 {
     for (size_t i = 1; i < arguments->operand_count; i++) {
-        struct member_text text;
+        SCOPED(member_text) text = {};
         int code = read_member(arguments->operands[i], &text);
         if (code != 0) {
             return code;
         }
-        free(text.copy);
     }
     return EXIT_DONE;
 }

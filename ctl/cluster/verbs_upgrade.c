@@ -61,14 +61,11 @@ static void print_sentence(FILE *file, const char *before, const char *text, con
 
 static void print_table(const struct upgrade_view *view)
 {
-    static const char *const headers[] = {"NODE",     "VERSION", "COMMIT",
-                                          "SUPPORTS", "USES",    "ROLLBACK"};
-    struct table table = {.headers = headers, .columns = sizeof(headers) / sizeof(headers[0])};
+    SCOPED(table) table = TABLE("NODE", "VERSION", "COMMIT", "SUPPORTS", "USES", "ROLLBACK");
     for (size_t i = 0; i < view->node_count; i++) {
         add_node(&table, &view->nodes[i]);
     }
     table_print(&table);
-    table_finish(&table);
     putchar('\n');
     if (view->strictest == NULL) {
         puts("rollback is unknown: no node that responds reports its formats");
@@ -169,19 +166,15 @@ static int report_too_old(const struct upgrade_view *view)
 
 static int show_status(struct cluster *cluster, const struct arguments *arguments)
 {
-    struct upgrade_view view;
+    SCOPED(upgrade_view) view = {};
     upgrade_view_init(&view, cluster, arguments->timeout_ms);
-    int code;
     if (view.node_count == 0) {
-        code = cluster_report_failures(cluster, view.answers, view.answer_count);
-    } else {
-        (arguments->is_json ? print_json : print_table)(&view);
-        code = report_unreachable(&view);
-        warn_of_stuck_nodes(&view);
-        code = report_too_old(&view) != EXIT_DONE ? EXIT_REFUSED : code;
+        return cluster_report_failures(cluster, view.answers, view.answer_count);
     }
-    upgrade_view_finish(&view);
-    return code;
+    (arguments->is_json ? print_json : print_table)(&view);
+    const int code = report_unreachable(&view);
+    warn_of_stuck_nodes(&view);
+    return report_too_old(&view) != EXIT_DONE ? EXIT_REFUSED : code;
 }
 
 /* ---- finalize ---- */
@@ -236,15 +229,8 @@ static void print_consequence(const struct upgrade_view *view)
 
 static int call_finalize(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__FinalizeUpgradeRequest request = RAFTOGRAM__V1__FINALIZE_UPGRADE_REQUEST__INIT;
-    Raftogram__V1__FinalizeUpgradeResponse *response;
-    const struct cluster_call call = {
-        .kind = CALL_REPEATABLE,
-        .path = "/raftogram.v1.Cluster/FinalizeUpgrade",
-        .request = &request.base,
-        .response = &raftogram__v1__finalize_upgrade_response__descriptor,
-    };
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__FinalizeUpgradeResponse *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_REPEATABLE, "FinalizeUpgrade", NULL, &response);
     if (code != 0) {
         return code;
     }
@@ -254,14 +240,13 @@ static int call_finalize(struct cluster *cluster, const struct arguments *argume
         printf("the upgrade is finalized: the cluster uses command format %u\n",
                response->used_format);
     }
-    raftogram__v1__finalize_upgrade_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
 static int finalize(struct cluster *cluster, const struct arguments *arguments)
 {
     bool is_dry_run = (arguments->options & OPTION(DRY_RUN)) != 0;
-    struct upgrade_view view;
+    SCOPED(upgrade_view) view = {};
     upgrade_view_init(&view, cluster, arguments->timeout_ms);
     int code = is_finalized(&view) ? EXIT_DONE : check_members(&view);
     /* The call itself needs only `operate`, so it is made also without any status. */
@@ -275,7 +260,6 @@ static int finalize(struct cluster *cluster, const struct arguments *arguments)
     if (ends_rollback && prompt_is_attended(arguments)) {
         code = prompt_confirm("the upgrade was not finalized");
     }
-    upgrade_view_finish(&view);
     return code != EXIT_DONE || is_dry_run ? code : call_finalize(cluster, arguments);
 }
 

@@ -7,12 +7,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define VERIFY_PATH "/raftogram.v1.Cluster/Verify"
-
 static void print_table(const Raftogram__V1__VerifyResponse *response)
 {
-    static const char *const headers[] = {"NODE", "INDEX", "STATE HASH", "LAST SCRUB"};
-    struct table table = {.headers = headers, .columns = 4};
+    SCOPED(table) table = TABLE("NODE", "INDEX", "STATE HASH", "LAST SCRUB");
     for (size_t i = 0; i < response->n_members; i++) {
         const Raftogram__V1__VerifiedMember *member = response->members[i];
         char scrubbed[64] = "not since its start";
@@ -31,20 +28,12 @@ static void print_table(const Raftogram__V1__VerifyResponse *response)
         }
     }
     table_print(&table);
-    table_finish(&table);
 }
 
 static int run_verify(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__VerifyRequest request = RAFTOGRAM__V1__VERIFY_REQUEST__INIT;
-    Raftogram__V1__VerifyResponse *response;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = VERIFY_PATH,
-        .request = &request.base,
-        .response = &raftogram__v1__verify_response__descriptor,
-    };
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__VerifyResponse *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_READ, "Verify", NULL, &response);
     if (code != 0) {
         return code;
     }
@@ -64,7 +53,6 @@ static int run_verify(struct cluster *cluster, const struct arguments *arguments
         complain("%zu of %zu nodes did not answer; the others agree", missing, response->n_members);
         code = EXIT_UNAVAILABLE;
     }
-    raftogram__v1__verify_response__free_unpacked(response, NULL);
     return code;
 }
 

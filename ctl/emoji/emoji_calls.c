@@ -8,19 +8,6 @@
 
 #include <stdio.h>
 
-int emoji_call_list(struct cluster *cluster, const Raftogram__V1__ListEmojiRequest *request,
-                    struct answer *refusal, Raftogram__V1__ListEmojiResponse **out)
-{
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = EMOJI_METHOD("ListEmoji"),
-        .refusal = refusal,
-        .request = &request->base,
-        .response = &raftogram__v1__list_emoji_response__descriptor,
-    };
-    return cluster_call(cluster, &call, (ProtobufCMessage **)out);
-}
-
 int emoji_call_set(struct cluster *cluster, const struct emoji_item *item, struct answer *refusal,
                    Raftogram__V1__SetEmojiResponse **out)
 {
@@ -31,14 +18,13 @@ int emoji_call_set(struct cluster *cluster, const struct emoji_item *item, struc
     const struct cluster_call call = {
         /* emoji_ensure() recognises its own earlier attempt. */
         .kind = refusal != NULL ? CALL_REPEATABLE : CALL_ONCE,
-        .path = EMOJI_METHOD("SetEmoji"),
+        .method = "SetEmoji",
         .what = "emoji",
         .name = item->name,
         .refusal = refusal,
         .request = &request.base,
-        .response = &raftogram__v1__set_emoji_response__descriptor,
     };
-    return cluster_call(cluster, &call, (ProtobufCMessage **)out);
+    return cluster_call(cluster, &call, out);
 }
 
 const char *emoji_find_name_problem(const char *name)
@@ -74,9 +60,10 @@ static int compare(struct cluster *cluster, const struct emoji_item *item,
     Raftogram__V1__ListEmojiRequest request = RAFTOGRAM__V1__LIST_EMOJI_REQUEST__INIT;
     request.names = &name;
     request.n_names = 1;
-    Raftogram__V1__ListEmojiResponse *page;
+    SCOPED_PROTO Raftogram__V1__ListEmojiResponse *page = NULL;
     struct answer refusal;
-    const int code = emoji_call_list(cluster, &request, &refusal, &page);
+    const int code =
+        CLUSTER_CALL(cluster, CALL_READ, "ListEmoji", &request.base, &page, .refusal = &refusal);
     if (code != 0) {
         return code;
     }
@@ -86,7 +73,6 @@ static int compare(struct cluster *cluster, const struct emoji_item *item,
     } else if (page->n_emoji > 0 && !is_same(item, page->emoji[0])) {
         refuse(out, "another emoji has the name");
     }
-    raftogram__v1__list_emoji_response__free_unpacked(page, NULL);
     return 0;
 }
 
@@ -95,16 +81,8 @@ static int refuse_deleted(struct cluster *cluster, const char *name, struct emoj
     Raftogram__V1__GetEmojiRequest request = RAFTOGRAM__V1__GET_EMOJI_REQUEST__INIT;
     request.name = field_of_text(name);
     struct answer refusal = {0};
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = EMOJI_METHOD("GetEmoji"),
-        .refusal = &refusal,
-        .request = &request.base,
-        .response = &raftogram__v1__get_emoji_response__descriptor,
-    };
-    ProtobufCMessage *response = NULL;
-    const int code = cluster_call(cluster, &call, &response);
-    protobuf_c_message_free_unpacked(response, NULL);
+    const int code =
+        CLUSTER_CALL(cluster, CALL_READ, "GetEmoji", &request.base, NULL, .refusal = &refusal);
     if (strcmp(refusal.reason, "EMOJI_DELETED") == 0) {
         out->is_new = false;
         refuse(out, "it was deleted here");
@@ -115,10 +93,9 @@ static int refuse_deleted(struct cluster *cluster, const char *name, struct emoj
 static int add(struct cluster *cluster, const struct emoji_item *item, struct emoji_outcome *out)
 {
     struct answer refusal;
-    Raftogram__V1__SetEmojiResponse *response = NULL;
+    SCOPED_PROTO Raftogram__V1__SetEmojiResponse *response = NULL;
     const int code = emoji_call_set(cluster, item, &refusal, &response);
     if (code != 0 || response != NULL) {
-        raftogram__v1__set_emoji_response__free_unpacked(response, NULL);
         return code;
     }
     if (strcmp(refusal.reason, "EMOJI_EXISTS") == 0) {

@@ -6,13 +6,6 @@
 #include "client/cluster.h"
 #include "raftogram/v1/messaging.pb-c.h"
 
-#define EMOJI_METHOD(name) "/raftogram.v1.Messenger/" name
-
-/* `refusal` is that of struct cluster_call, and may be NULL. */
-[[nodiscard]] int emoji_call_list(struct cluster *cluster,
-                                  const Raftogram__V1__ListEmojiRequest *request,
-                                  struct answer *refusal, Raftogram__V1__ListEmojiResponse **out);
-
 struct emoji_item {
     const char *name;
     struct bytes image;
@@ -21,6 +14,7 @@ struct emoji_item {
     bool is_dry_run;
 };
 
+/* `refusal` is that of struct cluster_call, and may be NULL. */
 [[nodiscard]] int emoji_call_set(struct cluster *cluster, const struct emoji_item *item,
                                  struct answer *refusal, Raftogram__V1__SetEmojiResponse **out);
 

@@ -95,12 +95,11 @@ static int import_file(struct folder_import *run, const char *path)
 {
     char name[NAME_MAX + 1];
     name_after(strrchr(path, '/') + 1, name);
-    struct buf image = {0};
+    SCOPED(buf) image = {};
     struct emoji_outcome outcome = {0};
     const int error = emoji_read_file(path, &image);
     const struct emoji_item item = {.name = name, .image = buf_bytes(&image)};
     const int code = error == 0 ? emoji_ensure(run->cluster, &item, &outcome) : 0;
-    buf_finish(&image);
     if (error != 0 || outcome.problem[0] != '\0') {
         skip(run, path, error != 0 ? strerror(error) : outcome.problem);
     } else if (outcome.is_new) {

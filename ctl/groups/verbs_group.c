@@ -5,12 +5,8 @@
 #include "cli/action.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "client/pager.h"
 #include "verbs.h"
-#include "json/json.h"
-
-#include <string.h>
-
-#define PAGE_GROUPS_MAX 1000
 
 static struct table group_table(void)
 {
@@ -24,8 +20,9 @@ static bool is_large(const Raftogram__V1__Group *group)
     return group->member_count > group->n_member_ids;
 }
 
-static void add_group(void *table, const Raftogram__V1__Group *group)
+static void add_group(struct table *table, const void *item)
 {
+    const Raftogram__V1__Group *group = item;
     table_add_text(table, group->group_id);
     table_add_text(table, group->name);
     table_add_number(table, group->member_count);
@@ -37,75 +34,27 @@ static void add_group(void *table, const Raftogram__V1__Group *group)
     }
 }
 
-/* Calls `visit` with each group. Returns 0 or an exit code. */
-static int visit_groups(struct cluster *cluster, void *context,
-                        void (*visit)(void *context, const Raftogram__V1__Group *group))
-{
-    char after[CLUSTER_ID_BYTES_MAX + 1] = "";
-    Raftogram__V1__ListGroupsRequest request = RAFTOGRAM__V1__LIST_GROUPS_REQUEST__INIT;
-    request.after_group_id = after;
-    request.limit = PAGE_GROUPS_MAX;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("ListGroups"),
-        .request = &request.base,
-        .response = &raftogram__v1__list_groups_response__descriptor,
-    };
-    for (bool has_more = true; has_more;) {
-        Raftogram__V1__ListGroupsResponse *page;
-        const int code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
-        if (code != 0) {
-            return code;
-        }
-        for (size_t i = 0; i < page->n_groups; i++) {
-            visit(context, page->groups[i]);
-            (void)snprintf(after, sizeof(after), "%s", page->groups[i]->group_id);
-        }
-        has_more = page->has_more && page->n_groups > 0;
-        raftogram__v1__list_groups_response__free_unpacked(page, NULL);
-    }
-    return 0;
-}
-
-static void append_group_json(void *json, const Raftogram__V1__Group *group)
-{
-    struct buf *out = json;
-    buf_append_text(out, out->size > 0 ? "," : "");
-    json_encode(&group->base, JSON_NAMES_CAMEL, out);
-}
-
-/* With -o json, all pages together are one object. */
 static int run_list(struct cluster *cluster, const struct arguments *arguments)
 {
-    struct table table = group_table();
-    SCOPED(buf) json = {};
-    const int code = arguments->is_json ? visit_groups(cluster, &json, append_group_json)
-                                        : visit_groups(cluster, &table, add_group);
-    if (code == 0 && arguments->is_json) {
-        fputs("{\"groups\":[", stdout);
-        output_json_text(buf_text(&json));
-        puts("],\"hasMore\":false}");
-    } else if (code == 0) {
-        table_print(&table);
-    }
-    table_finish(&table);
-    return code;
+    Raftogram__V1__ListGroupsRequest request = RAFTOGRAM__V1__LIST_GROUPS_REQUEST__INIT;
+    SCOPED(pager) pager = {
+        .cluster = cluster,
+        .call = {.method = "ListGroups", .request = &request.base},
+        .is_json = arguments->is_json,
+        .is_printed_at_end = true,
+        .table = group_table(),
+        .add_row = add_group,
+    };
+    return pager_print(&pager);
 }
 
 /* Makes a call that responds with the group. `outcome` follows its id; NULL: the group is shown. */
-static int change(struct cluster *cluster, const struct arguments *arguments, const char *path,
+static int change(struct cluster *cluster, const struct arguments *arguments, const char *method,
                   const ProtobufCMessage *request, const char *outcome)
 {
-    Raftogram__V1__GroupResponse *response;
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = path,
-        .what = "group",
-        .name = arguments->operands[1],
-        .request = request,
-        .response = &raftogram__v1__group_response__descriptor,
-    };
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__GroupResponse *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_ONCE, method, request, &response, .what = "group",
+                            .name = arguments->operands[1]);
     if (code != 0) {
         return code;
     }
@@ -114,45 +63,11 @@ static int change(struct cluster *cluster, const struct arguments *arguments, co
     } else if (outcome != NULL) {
         accounts_say(stdout, "%s %s", arguments->operands[1], outcome);
     } else if (response->group != NULL) {
-        struct table table = group_table();
+        SCOPED(table) table = group_table();
         add_group(&table, response->group);
         table_print(&table);
-        table_finish(&table);
     }
-    raftogram__v1__group_response__free_unpacked(response, NULL);
     return EXIT_DONE;
-}
-
-struct search {
-    const char *id;
-    bool is_found;
-    Raftogram__V1__Group *copy;
-};
-
-static void copy_if_wanted(void *context, const Raftogram__V1__Group *group)
-{
-    struct search *search = context;
-    if (search->is_found || strcmp(group->group_id, search->id) != 0) {
-        return;
-    }
-    SCOPED(buf) packed = {};
-    json_pack_protobuf(&group->base, &packed);
-    search->is_found = true;
-    search->copy =
-        buf_failed(&packed) ? NULL : raftogram__v1__group__unpack(NULL, packed.size, packed.data);
-}
-
-/* Returns 0 or an exit code. `*out` is the caller's in both cases; NULL: there is no such group. */
-static int find_group(struct cluster *cluster, const char *id, Raftogram__V1__Group **out)
-{
-    struct search search = {.id = id};
-    const int code = visit_groups(cluster, &search, copy_if_wanted);
-    *out = search.copy;
-    if (code == 0 && search.is_found && search.copy == NULL) {
-        complain("out of memory");
-        return EXIT_REFUSED;
-    }
-    return code;
 }
 
 /* True for the one operand '' after the group. */
@@ -175,7 +90,7 @@ static int set_group(struct cluster *cluster, const struct arguments *arguments,
         complain("%s has members; name the new ones, or '' to remove all", arguments->operands[1]);
         return EXIT_USAGE;
     }
-    struct users members;
+    SCOPED(users) members = {};
     int code = conversation_read_users(arguments->operands + 2,
                                        removes_all(arguments) ? 0 : arguments->operand_count - 2,
                                        &members);
@@ -184,24 +99,22 @@ static int set_group(struct cluster *cluster, const struct arguments *arguments,
     request.name = field_of_text(arguments->name != NULL ? arguments->name : former->name);
     request.member_ids = has_members ? members.ids : former->member_ids;
     request.n_member_ids = has_members ? members.count : former->n_member_ids;
-    if (code == 0) {
-        code = change(cluster, arguments, ACCOUNTS_PATH("SetGroup"), &request.base, NULL);
-    }
-    buf_finish(&members.text);
-    return code;
+    return code != 0 ? code : change(cluster, arguments, "SetGroup", &request.base, NULL);
 }
 
 static int run_set(struct cluster *cluster, const struct arguments *arguments)
 {
     const Raftogram__V1__Group none = RAFTOGRAM__V1__GROUP__INIT;
     const bool is_whole = arguments->operand_count > 2 && arguments->name != NULL;
-    Raftogram__V1__Group *former = NULL;
-    int code = is_whole ? 0 : find_group(cluster, arguments->operands[1], &former);
-    if (code == 0) {
-        code = set_group(cluster, arguments, former != NULL ? former : &none);
+    Raftogram__V1__ListGroupsRequest request = RAFTOGRAM__V1__LIST_GROUPS_REQUEST__INIT;
+    SCOPED(pager) pager = {.cluster = cluster,
+                           .call = {.method = "ListGroups", .request = &request.base}};
+    const Raftogram__V1__Group *former =
+        is_whole ? NULL : pager_find(&pager, arguments->operands[1]);
+    if (pager.code != 0) {
+        return pager.code;
     }
-    raftogram__v1__group__free_unpacked(former, NULL);
-    return code;
+    return set_group(cluster, arguments, former != NULL ? former : &none);
 }
 
 static int show_channels(struct cluster *cluster, const struct arguments *arguments,
@@ -213,29 +126,26 @@ static int show_channels(struct cluster *cluster, const struct arguments *argume
         output_json(&response.base, NULL);
         return EXIT_DONE;
     }
-    static const char *const headers[] = {"CHANNEL", "NAME"};
-    struct table table = {.headers = headers, .columns = 2};
-    int code = 0;
-    for (size_t i = 0; code == 0 && i < group->n_channel_ids; i++) {
-        Raftogram__V1__ListChannelsResponse *page = NULL;
-        code = channel_find(cluster, group->channel_ids[i], &page);
+    SCOPED(table) table = TABLE("CHANNEL", "NAME");
+    for (size_t i = 0; i < group->n_channel_ids; i++) {
+        SCOPED_PROTO Raftogram__V1__ListChannelsResponse *page = NULL;
+        const int code = channel_find(cluster, group->channel_ids[i], &page);
+        if (code != 0) {
+            return code;
+        }
         table_add_text(&table, group->channel_ids[i]);
         if (page != NULL) {
             channel_add_name(&table, page->channels[0]);
         } else {
             table_add_text(&table, "-");
         }
-        raftogram__v1__list_channels_response__free_unpacked(page, NULL);
     }
-    if (code == 0) {
-        table_print(&table);
-    }
-    if (code == 0 && group->n_channel_ids == 0) {
+    table_print(&table);
+    if (group->n_channel_ids == 0) {
         accounts_say(stderr, "%s has no channels, or you lack the permission users.",
                      group->group_id);
     }
-    table_finish(&table);
-    return code;
+    return EXIT_DONE;
 }
 
 static int set_channels(struct cluster *cluster, const struct arguments *arguments,
@@ -249,29 +159,31 @@ static int set_channels(struct cluster *cluster, const struct arguments *argumen
     for (size_t i = 2; i < arguments->operand_count && !removes_all(arguments); i++) {
         ids[request.n_channel_ids++] = arguments->operands[i];
     }
-    return change(cluster, arguments, ACCOUNTS_PATH("SetGroupChannels"), &request.base, NULL);
+    return change(cluster, arguments, "SetGroupChannels", &request.base, NULL);
 }
 
 static int run_channels(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__Group *group = NULL;
-    int code = find_group(cluster, arguments->operands[1], &group);
-    if (code == 0 && group == NULL) {
-        complain("group \"%.256s\": no such group (GROUP_NOT_FOUND)", arguments->operands[1]);
-        code = EXIT_REFUSED;
-    } else if (code == 0) {
-        code = arguments->operand_count > 2 ? set_channels(cluster, arguments, group)
-                                            : show_channels(cluster, arguments, group);
+    Raftogram__V1__ListGroupsRequest request = RAFTOGRAM__V1__LIST_GROUPS_REQUEST__INIT;
+    SCOPED(pager) pager = {.cluster = cluster,
+                           .call = {.method = "ListGroups", .request = &request.base}};
+    Raftogram__V1__Group *group = pager_find(&pager, arguments->operands[1]);
+    if (pager.code != 0) {
+        return pager.code;
     }
-    raftogram__v1__group__free_unpacked(group, NULL);
-    return code;
+    if (group == NULL) {
+        complain("group \"%.256s\": no such group (GROUP_NOT_FOUND)", arguments->operands[1]);
+        return EXIT_REFUSED;
+    }
+    return arguments->operand_count > 2 ? set_channels(cluster, arguments, group)
+                                        : show_channels(cluster, arguments, group);
 }
 
 static int run_delete(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__DeleteGroupRequest request = RAFTOGRAM__V1__DELETE_GROUP_REQUEST__INIT;
     request.group_id = arguments->operands[1];
-    return change(cluster, arguments, ACCOUNTS_PATH("DeleteGroup"), &request.base, "deleted");
+    return change(cluster, arguments, "DeleteGroup", &request.base, "deleted");
 }
 
 static const struct action actions[] = {
@@ -283,15 +195,7 @@ static const struct action actions[] = {
 
 static int run_group(struct cluster *cluster, const struct arguments *arguments)
 {
-    const struct action *action =
-        action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
-    if (action == NULL) {
-        complain("group is followed by list, set, channels or delete, not by \"%s\"; see "
-                 "raftogramctl group -h",
-                 arguments->operands[0]);
-        return EXIT_USAGE;
-    }
-    return action_run(action, cluster, arguments);
+    return action_dispatch(actions, sizeof(actions) / sizeof(actions[0]), cluster, arguments);
 }
 
 const struct verb verb_group = {

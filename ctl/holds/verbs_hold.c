@@ -1,4 +1,5 @@
 /* The subcommand hold. */
+#include "accounts/accounts.h"
 #include "base/text_file.h"
 #include "channels/conversations.h"
 #include "cli/action.h"
@@ -6,7 +7,7 @@
 #include "cli/field.h"
 #include "cli/plural.h"
 #include "cli/prompt.h"
-#include "holds/holds.h"
+#include "client/pager.h"
 #include "verbs.h"
 #include "json/json.h"
 
@@ -17,22 +18,6 @@
 #define COUNTING_MS 60000 /* GetHold looks at every kept message */
 #define OPTIONS_OF_IDS (OPTION(USERS) | OPTION(CHANNELS))
 
-/* Replaces `*page`, which is NULL at first, with the next one. Free it in every case. */
-static int turn_page(struct cluster *cluster, Raftogram__V1__ListHoldsResponse **page)
-{
-    Raftogram__V1__ListHoldsResponse *former = *page;
-    *page = NULL;
-    const int code = holds_read_page(
-        cluster, former != NULL ? former->holds[former->n_holds - 1]->hold_id : "", page);
-    raftogram__v1__list_holds_response__free_unpacked(former, NULL);
-    return code;
-}
-
-static bool has_next_page(const Raftogram__V1__ListHoldsResponse *page)
-{
-    return page == NULL || (page->has_more && page->n_holds > 0);
-}
-
 /* ---- list ---- */
 
 static struct table hold_table(void)
@@ -41,8 +26,9 @@ static struct table hold_table(void)
     return (struct table){.headers = headers, .columns = 4};
 }
 
-static void add_hold(struct table *table, const Raftogram__V1__Hold *hold)
+static void add_hold(struct table *table, const void *item)
 {
+    const Raftogram__V1__Hold *hold = item;
     table_add_text(table, hold->hold_id);
     table_add_text(table, hold->name[0] != '\0' ? hold->name : "-");
     conversation_add_users_cell(table, hold->user_ids, hold->n_user_ids);
@@ -51,20 +37,19 @@ static void add_hold(struct table *table, const Raftogram__V1__Hold *hold)
 
 static void print_hold(const Raftogram__V1__Hold *hold)
 {
-    struct table table = hold_table();
+    SCOPED(table) table = hold_table();
     add_hold(&table, hold);
     table_print(&table);
-    table_finish(&table);
 }
 
 static void append_erasures(const Raftogram__V1__ListHoldsResponse *page, struct buf *json)
 {
-    buf_append_text(json, "],\"hasMore\":false,\"waitingErasureUserIds\":[");
+    buf_append_text(json, ",\"waitingErasureUserIds\":[");
     for (size_t i = 0; i < page->n_waiting_erasure_user_ids; i++) {
         buf_append_text(json, i > 0 ? "," : "");
         json_append_string(json, bytes_of_text(page->waiting_erasure_user_ids[i]));
     }
-    buf_append_text(json, "]}\n");
+    buf_append_text(json, "]");
 }
 
 static void print_erasures(FILE *file, const Raftogram__V1__ListHoldsResponse *page)
@@ -77,39 +62,30 @@ static void print_erasures(FILE *file, const Raftogram__V1__ListHoldsResponse *p
     }
 }
 
-/* With -o json, all pages together are one object. */
 static int run_list(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__ListHoldsResponse *page = NULL;
-    struct table table = hold_table();
-    SCOPED(buf) json = {};
-    int code = 0;
-    while (code == 0 && has_next_page(page)) {
-        code = turn_page(cluster, &page);
-        for (size_t i = 0; code == 0 && i < page->n_holds; i++) {
-            if (arguments->is_json) {
-                buf_append_text(&json, json.size > 0 ? "," : "");
-                json_encode(&page->holds[i]->base, JSON_NAMES_CAMEL, &json);
-            } else {
-                add_hold(&table, page->holds[i]);
-            }
-        }
+    Raftogram__V1__ListHoldsRequest request = RAFTOGRAM__V1__LIST_HOLDS_REQUEST__INIT;
+    SCOPED(pager) pager = {
+        .cluster = cluster,
+        .call = {.method = "ListHolds", .request = &request.base},
+        .is_json = arguments->is_json,
+        .is_printed_at_end = true,
+        .table = hold_table(),
+        .add_row = add_hold,
+    };
+    while (pager_next(&pager)) {
+        pager_print_page(&pager);
     }
-    if (code == 0 && arguments->is_json) {
-        append_erasures(page, &json);
+    if (pager.code != 0) {
+        return pager.code;
     }
-    if (code == 0 && buf_failed(&json)) {
-        complain("out of memory");
-        code = EXIT_REFUSED;
-    } else if (code == 0 && arguments->is_json) {
-        fputs("{\"holds\":[", stdout);
-        output_json_text(buf_text(&json));
-    } else if (code == 0) {
-        table_print(&table);
-        print_erasures(stdout, page);
+    SCOPED(buf) erasures = {};
+    append_erasures(pager.page, &erasures);
+    require_memory(!buf_failed(&erasures));
+    const int code = pager_print_end(&pager, buf_text(&erasures));
+    if (!arguments->is_json) {
+        print_erasures(stdout, pager.page);
     }
-    raftogram__v1__list_holds_response__free_unpacked(page, NULL);
-    table_finish(&table);
     return code;
 }
 
@@ -120,18 +96,10 @@ static int get_hold(struct cluster *cluster, const struct arguments *arguments,
 {
     Raftogram__V1__GetHoldRequest request = RAFTOGRAM__V1__GET_HOLD_REQUEST__INIT;
     request.hold_id = arguments->operands[1];
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("GetHold"),
-        .what = "hold",
-        .name = request.hold_id,
-        .attempt_ms_min = COUNTING_MS,
-        .refusal = refusal,
-        .request = &request.base,
-        .response = &raftogram__v1__get_hold_response__descriptor,
-    };
     cluster_set_timeout(cluster, arguments->has_timeout ? arguments->timeout_ms : COUNTING_MS);
-    const int code = cluster_call(cluster, &call, (ProtobufCMessage **)out);
+    const int code =
+        CLUSTER_CALL(cluster, CALL_READ, "GetHold", &request.base, out, .what = "hold",
+                     .name = request.hold_id, .attempt_ms_min = COUNTING_MS, .refusal = refusal);
     cluster_set_timeout(cluster, arguments->timeout_ms);
     return code;
 }
@@ -153,7 +121,7 @@ static void print_counts(FILE *file, const Raftogram__V1__GetHoldResponse *count
 static int run_show(struct cluster *cluster, const struct arguments *arguments)
 {
     struct answer refusal;
-    Raftogram__V1__GetHoldResponse *response;
+    SCOPED_PROTO Raftogram__V1__GetHoldResponse *response = NULL;
     const int code = get_hold(cluster, arguments, &refusal, &response);
     if (code != 0) {
         return code;
@@ -174,7 +142,6 @@ static int run_show(struct cluster *cluster, const struct arguments *arguments)
         accounts_say(stdout, "To export all of it: raftogramctl export -format html OUT -hold %s",
                      response->hold->hold_id);
     }
-    raftogram__v1__get_hold_response__free_unpacked(response, NULL);
     return 0;
 }
 
@@ -238,10 +205,7 @@ static int edit_ids(struct ids *ids, const char *list, int (*edit)(struct ids *i
         return 0;
     }
     buf_append(&ids->text, list, strlen(list) + 1);
-    if (buf_failed(&ids->text)) {
-        complain("out of memory");
-        return EXIT_REFUSED;
-    }
+    require_memory(!buf_failed(&ids->text));
     int code = 0;
     for (char *rest = (char *)ids->text.data; rest != NULL && code == 0;) {
         const struct bytes trimmed = text_trim(bytes_of_text(strsep(&rest, ",")));
@@ -259,16 +223,12 @@ static int edit_ids(struct ids *ids, const char *list, int (*edit)(struct ids *i
 /* Finish the draft in every case. */
 static int draft_load(struct cluster *cluster, const char *hold_id, struct draft *draft)
 {
-    int code = 0;
-    while (code == 0 && draft->former == NULL && has_next_page(draft->page)) {
-        code = turn_page(cluster, &draft->page);
-        for (size_t i = 0; code == 0 && i < draft->page->n_holds; i++) {
-            if (strcmp(draft->page->holds[i]->hold_id, hold_id) == 0) {
-                draft->former = draft->page->holds[i];
-            }
-        }
-    }
-    const Raftogram__V1__Hold *former = draft->former;
+    Raftogram__V1__ListHoldsRequest request = RAFTOGRAM__V1__LIST_HOLDS_REQUEST__INIT;
+    SCOPED(pager) pager = {.cluster = cluster,
+                           .call = {.method = "ListHolds", .request = &request.base}};
+    const Raftogram__V1__Hold *former = draft->former = pager_find(&pager, hold_id);
+    draft->page = pager_take_page(&pager);
+    int code = pager.code;
     for (size_t i = 0; former != NULL && code == 0 && i < former->n_user_ids; i++) {
         code = add_id(&draft->users, former->user_ids[i]);
     }
@@ -309,23 +269,6 @@ static void draft_finish(struct draft *draft)
 
 /* ---- set, remove, release ---- */
 
-static int change(struct cluster *cluster, const struct arguments *arguments, const char *path,
-                  const ProtobufCMessage *request, const ProtobufCMessageDescriptor *descriptor)
-{
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = path,
-        .what = "hold",
-        .name = arguments->operands[1],
-        .request = request,
-        .response = descriptor,
-    };
-    ProtobufCMessage *response = NULL;
-    const int code = cluster_call(cluster, &call, &response);
-    protobuf_c_message_free_unpacked(response, NULL);
-    return code;
-}
-
 static int save(struct cluster *cluster, const struct arguments *arguments, struct draft *draft)
 {
     Raftogram__V1__SetHoldRequest request = RAFTOGRAM__V1__SET_HOLD_REQUEST__INIT;
@@ -337,8 +280,8 @@ static int save(struct cluster *cluster, const struct arguments *arguments, stru
     hold.n_user_ids = request.n_user_ids = draft->users.count;
     hold.channel_ids = request.channel_ids = draft->channels.items;
     hold.n_channel_ids = request.n_channel_ids = draft->channels.count;
-    const int code = change(cluster, arguments, ACCOUNTS_PATH("SetHold"), &request.base,
-                            &raftogram__v1__set_hold_response__descriptor);
+    const int code = CLUSTER_CALL(cluster, CALL_ONCE, "SetHold", &request.base, NULL,
+                                  .what = "hold", .name = request.hold_id);
     if (code == 0 && arguments->is_json) {
         output_json(&hold.base, NULL);
     } else if (code == 0) {
@@ -352,7 +295,7 @@ static int confirm(struct cluster *cluster, const struct arguments *arguments,
                    const struct draft *draft, bool is_release)
 {
     struct answer refusal;
-    Raftogram__V1__GetHoldResponse *counts = NULL;
+    SCOPED_PROTO Raftogram__V1__GetHoldResponse *counts = NULL;
     if (get_hold(cluster, arguments, &refusal, &counts) != 0 || counts == NULL) {
         accounts_say(stderr, "What the hold keeps cannot be counted; \"hold show\" says why.");
     } else {
@@ -361,7 +304,6 @@ static int confirm(struct cluster *cluster, const struct arguments *arguments,
     if (counts != NULL && !is_release) {
         accounts_say(stderr, "Narrowing it destroys at most as much.");
     }
-    raftogram__v1__get_hold_response__free_unpacked(counts, NULL);
     accounts_say(stderr,
                  "This %s the hold %s. In conversations that no hold covers afterwards, the "
                  "deletions that have waited are carried out for good:",
@@ -381,7 +323,7 @@ static bool is_substitute(const Raftogram__V1__Hold *hold)
 /* It only adds, although the service takes a hold as a whole. */
 static int run_set(struct cluster *cluster, const struct arguments *arguments)
 {
-    struct draft draft = {0};
+    SCOPED(draft) draft = {};
     int code = draft_load(cluster, arguments->operands[1], &draft);
     const bool narrows = is_substitute(draft.former);
     if (narrows) {
@@ -391,12 +333,10 @@ static int run_set(struct cluster *cluster, const struct arguments *arguments)
     code = code != 0 ? code : draft_edit(&draft, arguments, include_id);
     if (code == 0 && draft_is_empty(&draft)) {
         complain("a new hold needs -users or -channels; see raftogramctl hold -h");
-        code = EXIT_USAGE;
+        return EXIT_USAGE;
     }
     code = code == 0 && narrows ? confirm(cluster, arguments, &draft, false) : code;
-    code = code != 0 ? code : save(cluster, arguments, &draft);
-    draft_finish(&draft);
-    return code;
+    return code != 0 ? code : save(cluster, arguments, &draft);
 }
 
 static int edit_for_removal(struct cluster *cluster, const struct arguments *arguments,
@@ -417,31 +357,30 @@ static int run_remove(struct cluster *cluster, const struct arguments *arguments
         complain("hold remove needs -users or -channels; hold release ends the whole hold");
         return EXIT_USAGE;
     }
-    struct draft draft = {0};
+    SCOPED(draft) draft = {};
     int code = edit_for_removal(cluster, arguments, &draft);
     code = code != 0 ? code : confirm(cluster, arguments, &draft, false);
-    draft_finish(&draft);
+    if (code != 0) {
+        return code;
+    }
     /* Another admin may have added to the hold while the question was open. */
-    draft = (struct draft){0};
-    code = code != 0 ? code : edit_for_removal(cluster, arguments, &draft);
-    code = code != 0 ? code : save(cluster, arguments, &draft);
-    draft_finish(&draft);
-    return code;
+    SCOPED(draft) latest = {};
+    code = edit_for_removal(cluster, arguments, &latest);
+    return code != 0 ? code : save(cluster, arguments, &latest);
 }
 
 static int run_release(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__ReleaseHoldRequest request = RAFTOGRAM__V1__RELEASE_HOLD_REQUEST__INIT;
     request.hold_id = arguments->operands[1];
-    struct draft draft = {0};
+    SCOPED(draft) draft = {};
     int code = draft_load_existing(cluster, request.hold_id, &draft);
     code = code != 0 ? code : confirm(cluster, arguments, &draft, true);
-    draft_finish(&draft);
     if (code != 0) {
         return code;
     }
-    code = change(cluster, arguments, ACCOUNTS_PATH("ReleaseHold"), &request.base,
-                  &raftogram__v1__release_hold_response__descriptor);
+    code = CLUSTER_CALL(cluster, CALL_ONCE, "ReleaseHold", &request.base, NULL, .what = "hold",
+                        .name = request.hold_id);
     if (code == 0 && arguments->is_json) {
         puts("{}");
     } else if (code == 0) {
@@ -460,15 +399,7 @@ static const struct action actions[] = {
 
 static int run_hold(struct cluster *cluster, const struct arguments *arguments)
 {
-    const struct action *action =
-        action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
-    if (action == NULL) {
-        complain("hold is followed by list, show, set, remove or release, not by \"%s\"; see "
-                 "raftogramctl hold -h",
-                 arguments->operands[0]);
-        return EXIT_USAGE;
-    }
-    return action_run(action, cluster, arguments);
+    return action_dispatch(actions, sizeof(actions) / sizeof(actions[0]), cluster, arguments);
 }
 
 const struct verb verb_hold = {

@@ -18,14 +18,7 @@ list(struct cluster *cluster, const struct affected_hooks *hooks, struct answer 
     request.channel_id = field_of_text(hooks->channel_id);
     request.creator_id = field_of_text(hooks->creator_id);
     request.limit = LISTED_HOOKS_MAX;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = "/raftogram.v1.Hooks/ListHooks",
-        .request = &request.base,
-        .response = &raftogram__v1__list_hooks_response__descriptor,
-    };
-    return (void *)cluster_call_at(cluster, cluster_current(cluster), &call, LIST_TIMEOUT_MS,
-                                   answer);
+    return cluster_try(cluster, "ListHooks", &request.base, LIST_TIMEOUT_MS, answer);
 }
 
 static void print(const char *label, const Raftogram__V1__Hook *hook)
@@ -77,7 +70,7 @@ void affected_hooks_report(struct cluster *cluster, const struct affected_hooks 
         return;
     }
     struct answer answer;
-    Raftogram__V1__ListHooksResponse *after = list(cluster, hooks, &answer);
+    SCOPED_PROTO Raftogram__V1__ListHooksResponse *after = list(cluster, hooks, &answer);
     for (size_t i = 0; i < hooks->before->n_hooks; i++) {
         const Raftogram__V1__Hook *hook = hooks->before->hooks[i];
         const char *change = after != NULL ? describe_change(hook, after) : "Hook to check";
@@ -88,7 +81,6 @@ void affected_hooks_report(struct cluster *cluster, const struct affected_hooks 
     if (hooks->before->has_more) {
         accounts_say(stderr, "Only the first %zu hooks were checked.", hooks->before->n_hooks);
     }
-    raftogram__v1__list_hooks_response__free_unpacked(after, NULL);
 }
 
 void affected_hooks_finish(struct affected_hooks *hooks)

@@ -8,6 +8,7 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "client/input.h"
+#include "client/pager.h"
 #include "raftogram/v1/hooks.pb-c.h"
 #include "verbs.h"
 
@@ -16,7 +17,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HOOKS_PATH(method) "/raftogram.v1.Hooks/" method
 #define SECRET_PREFIX "/hooks/"
 #define UNKNOWN_ADDRESS "HOST:PORT"
 #define TEST_TEXT "This is a test of a webhook."
@@ -25,17 +25,15 @@
 #define DELIVERY_WAIT_MS_DEFAULT 15000
 #define DELIVERY_POLL_MS 200
 #define KEY_BYTES 17
-#define HOOK_ID_TEXT_BYTES 33
 
 /* Reads an operand that may hold a secret: "-" takes it from stdin, out of sight of `ps`. */
 static int read_secret_operand(struct cluster *cluster, const char *operand, struct buf *out)
 {
-    struct buf input = {0};
+    SCOPED(buf) input = {};
     bool is_stdin = strcmp(operand, "-") == 0;
     int code = is_stdin ? input_read(cluster, &input, "a message") : 0;
     struct bytes text = text_trim(is_stdin ? buf_bytes(&input) : bytes_of_text(operand));
     buf_append(out, text.data, text.size);
-    buf_finish(&input);
     if (code == 0 &&
         (out->size == 0 || strlen(buf_text(out)) != out->size || !bytes_is_utf8(buf_bytes(out)))) {
         complain("the URL%s is empty, or is not UTF-8 text", is_stdin ? " on stdin" : "");
@@ -50,15 +48,9 @@ static int read_secret_operand(struct cluster *cluster, const char *operand, str
 static void append_origin(struct cluster *cluster, const struct arguments *arguments,
                           struct buf *out)
 {
-    Raftogram__V1__StatusRequest request = RAFTOGRAM__V1__STATUS_REQUEST__INIT;
-    const struct cluster_call call = {
-        .path = "/raftogram.v1.Cluster/Status",
-        .request = &request.base,
-        .response = &raftogram__v1__status_response__descriptor,
-    };
     struct answer answer;
-    Raftogram__V1__StatusResponse *status = (void *)cluster_call_at(
-        cluster, cluster_current(cluster), &call, arguments->timeout_ms, &answer);
+    SCOPED_PROTO Raftogram__V1__StatusResponse *status =
+        cluster_try(cluster, "Status", NULL, arguments->timeout_ms, &answer);
     const char *address = UNKNOWN_ADDRESS;
     for (size_t i = 0; status != NULL && i < status->n_members; i++) {
         const Raftogram__V1__Member *member = status->members[i];
@@ -67,19 +59,17 @@ static void append_origin(struct cluster *cluster, const struct arguments *argum
         }
     }
     buf_printf(out, "%s://%s", cluster_uses_tls(cluster) ? "https" : "http", address);
-    raftogram__v1__status_response__free_unpacked(status, NULL);
 }
 
 static int add_incoming(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__CreateIncomingHookRequest request =
         RAFTOGRAM__V1__CREATE_INCOMING_HOOK_REQUEST__INIT;
-    Raftogram__V1__CreateIncomingHookResponse *response;
+    SCOPED_PROTO Raftogram__V1__CreateIncomingHookResponse *response = NULL;
     request.channel_id = arguments->operands[1];
     request.name = arguments->operands[2];
-    int code = channel_call(cluster, CALL_ONCE, HOOKS_PATH("CreateIncomingHook"),
-                            request.channel_id, &request.base,
-                            &raftogram__v1__create_incoming_hook_response__descriptor, &response);
+    int code = channel_call(cluster, CALL_ONCE, "CreateIncomingHook", request.channel_id,
+                            &request.base, &response);
     if (code != 0) {
         return code;
     }
@@ -102,7 +92,6 @@ static int add_incoming(struct cluster *cluster, const struct arguments *argumen
                                  "the cluster has no http.public_url.");
         }
     }
-    raftogram__v1__create_incoming_hook_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -110,16 +99,15 @@ static int add_outgoing(struct cluster *cluster, const struct arguments *argumen
 {
     Raftogram__V1__CreateOutgoingHookRequest request =
         RAFTOGRAM__V1__CREATE_OUTGOING_HOOK_REQUEST__INIT;
-    Raftogram__V1__CreateOutgoingHookResponse *response;
+    SCOPED_PROTO Raftogram__V1__CreateOutgoingHookResponse *response = NULL;
     request.channel_id = arguments->operands[1];
     request.name = arguments->operands[2];
     request.url = field_of_text(url);
     const bool is_slack = arguments->format != NULL && strcmp(arguments->format, "slack") == 0;
     request.format =
         is_slack ? RAFTOGRAM__V1__HOOK_FORMAT__SLACK : RAFTOGRAM__V1__HOOK_FORMAT__JSON;
-    int code = channel_call(cluster, CALL_ONCE, HOOKS_PATH("CreateOutgoingHook"),
-                            request.channel_id, &request.base,
-                            &raftogram__v1__create_outgoing_hook_response__descriptor, &response);
+    int code = channel_call(cluster, CALL_ONCE, "CreateOutgoingHook", request.channel_id,
+                            &request.base, &response);
     if (code != 0) {
         return code;
     }
@@ -131,7 +119,6 @@ static int add_outgoing(struct cluster *cluster, const struct arguments *argumen
         accounts_say(stderr, "Created hook %s. Its signing secret is not shown again.",
                      response->hook_id);
     }
-    raftogram__v1__create_outgoing_hook_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -146,33 +133,18 @@ static int run_add(struct cluster *cluster, const struct arguments *arguments)
     }
     SCOPED(buf) url = {};
     int code = read_secret_operand(cluster, arguments->operands[3], &url);
-    if (code == 0) {
-        code = add_outgoing(cluster, arguments, buf_text(&url));
-    }
-    return code;
+    return code != 0 ? code : add_outgoing(cluster, arguments, buf_text(&url));
 }
 
 /* ---- list, remove, adopt ---- */
-
-static int list_hooks(struct cluster *cluster, const struct arguments *arguments,
-                      const char *channel_id, const char *after_hook_id,
-                      Raftogram__V1__ListHooksResponse **out)
-{
-    Raftogram__V1__ListHooksRequest request = RAFTOGRAM__V1__LIST_HOOKS_REQUEST__INIT;
-    request.channel_id = field_of_text(channel_id);
-    request.creator_id = field_of_text(arguments->creator);
-    request.after_hook_id = field_of_text(after_hook_id);
-    request.limit = LIST_LIMIT;
-    return channel_call(cluster, CALL_READ, HOOKS_PATH("ListHooks"), channel_id, &request.base,
-                        &raftogram__v1__list_hooks_response__descriptor, out);
-}
 
 static const char *const headers[] = {"ID",        "NAME",  "KIND",   "RECEIVER",
                                       "DELIVERED", "STATE", "CHANNEL"};
 enum { COLUMNS_MAX = sizeof(headers) / sizeof(headers[0]) };
 
-static void add_row(struct table *table, const Raftogram__V1__Hook *hook)
+static void add_row(struct table *table, const void *item)
 {
+    const Raftogram__V1__Hook *hook = item;
     bool is_slack = hook->format == RAFTOGRAM__V1__HOOK_FORMAT__SLACK;
     table_add_text(table, hook->hook_id);
     table_add_text(table, hook->name);
@@ -200,89 +172,63 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
         complain("hook list wants CHANNEL or -creator USER; see raftogramctl hook -h");
         return EXIT_USAGE;
     }
-    const char *channel_id = arguments->operand_count > 1 ? arguments->operands[1] : "";
-    struct table table = {.headers = headers, .columns = COLUMNS_MAX - (channel_id[0] != '\0')};
-    char after[HOOK_ID_TEXT_BYTES] = "";
-    int code = EXIT_DONE;
-    for (bool has_more = true; has_more;) {
-        Raftogram__V1__ListHooksResponse *list;
-        code = list_hooks(cluster, arguments, channel_id, after, &list);
-        if (code != 0) {
-            break;
-        }
+    Raftogram__V1__ListHooksRequest request = RAFTOGRAM__V1__LIST_HOOKS_REQUEST__INIT;
+    request.channel_id = field_of_text(arguments->operands[1]);
+    request.creator_id = field_of_text(arguments->creator);
+    const bool has_channel = request.channel_id[0] != '\0';
+    SCOPED(pager) pager = {
+        .cluster = cluster,
+        .call = {.method = "ListHooks",
+                 .request = &request.base,
+                 .what = has_channel ? "channel" : NULL,
+                 .name = request.channel_id},
+        .table = {.headers = headers, .columns = COLUMNS_MAX - has_channel},
+        .add_row = add_row,
+    };
+    while (pager_next(&pager)) {
         if (arguments->is_json) {
-            output_json(&list->base, NULL);
+            output_json(pager.page, NULL);
         } else {
-            for (size_t i = 0; i < list->n_hooks; i++) {
-                add_row(&table, list->hooks[i]);
-            }
-            table_print(&table);
+            pager_print_page(&pager);
         }
-        if (list->n_hooks == 0 && after[0] == '\0' && arguments->creator != NULL) {
-            accounts_warn_if_unknown(cluster, arguments, arguments->creator);
-        }
-        has_more = list->has_more && list->n_hooks > 0;
-        if (has_more) {
-            snprintf(after, sizeof(after), "%s", list->hooks[list->n_hooks - 1]->hook_id);
-        }
-        raftogram__v1__list_hooks_response__free_unpacked(list, NULL);
     }
-    table_finish(&table);
-    return code;
+    if (pager.code == 0 && pager.count == 0 && arguments->creator != NULL) {
+        accounts_warn_if_unknown(cluster, arguments, arguments->creator);
+    }
+    return pager.code;
 }
 
 static int run_remove(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__DeleteHookRequest request = RAFTOGRAM__V1__DELETE_HOOK_REQUEST__INIT;
-    ProtobufCMessage *response;
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
     request.hook_id = arguments->operands[1];
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = HOOKS_PATH("DeleteHook"),
-        .request = &request.base,
-        .response = &raftogram__v1__delete_hook_response__descriptor,
-    };
-    int code = cluster_call(cluster, &call, &response);
+    int code = CLUSTER_CALL(cluster, CALL_ONCE, "DeleteHook", &request.base, &response);
     if (code != 0) {
         return code;
     }
-    if (arguments->is_json) {
-        output_json(response, NULL);
-    } else {
-        accounts_say(stdout, "Removed hook %s.", request.hook_id);
-    }
-    protobuf_c_message_free_unpacked(response, NULL);
+    accounts_report(arguments, response, "Removed hook %s.", request.hook_id);
     return EXIT_DONE;
 }
 
 static int run_adopt(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__AdoptHookRequest request = RAFTOGRAM__V1__ADOPT_HOOK_REQUEST__INIT;
-    ProtobufCMessage *response = NULL;
-    struct buf url = {0};
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
+    SCOPED(buf) url = {};
     int code = arguments->operand_count > 2
                    ? read_secret_operand(cluster, arguments->operands[2], &url)
                    : 0;
     request.hook_id = arguments->operands[1];
     request.url = field_of_text(buf_text(&url));
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = HOOKS_PATH("AdoptHook"),
-        .request = &request.base,
-        .response = &raftogram__v1__adopt_hook_response__descriptor,
-    };
-    code = code != 0 ? code : cluster_call(cluster, &call, &response);
-    buf_finish(&url);
+    code =
+        code != 0 ? code : CLUSTER_CALL(cluster, CALL_ONCE, "AdoptHook", &request.base, &response);
     if (code != 0) {
         return code;
     }
-    if (arguments->is_json) {
-        output_json(response, NULL);
-    } else {
-        accounts_say(stdout, "Adopted hook %s. Its former creator may still know its secret.",
-                     request.hook_id);
-    }
-    protobuf_c_message_free_unpacked(response, NULL);
+    accounts_report(arguments, response,
+                    "Adopted hook %s. Its former creator may still know its secret.",
+                    request.hook_id);
     return EXIT_DONE;
 }
 
@@ -315,12 +261,11 @@ static int post(struct cluster *cluster, const struct arguments *arguments, cons
     }
     char key[KEY_BYTES];
     Raftogram__V1__PostToHookRequest request = RAFTOGRAM__V1__POST_TO_HOOK_REQUEST__INIT;
-    Raftogram__V1__PostToHookResponse *response;
+    SCOPED_PROTO Raftogram__V1__PostToHookResponse *response = NULL;
     request.secret = field_of_text(secret);
     request.content = field_of_text(text_of_test(arguments));
     request.idempotency_key = make_key(key);
-    int code = channel_call(cluster, CALL_REPEATABLE, HOOKS_PATH("PostToHook"), "", &request.base,
-                            &raftogram__v1__post_to_hook_response__descriptor, &response);
+    int code = channel_call(cluster, CALL_REPEATABLE, "PostToHook", "", &request.base, &response);
     if (code != 0) {
         return code;
     }
@@ -329,7 +274,6 @@ static int post(struct cluster *cluster, const struct arguments *arguments, cons
     } else {
         printf("Posted as message %" PRIu64 ".\n", response->sequence);
     }
-    raftogram__v1__post_to_hook_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -337,7 +281,11 @@ static int post(struct cluster *cluster, const struct arguments *arguments, cons
 static int find_outgoing(struct cluster *cluster, const struct arguments *arguments,
                          Raftogram__V1__ListHooksResponse **list, const Raftogram__V1__Hook **out)
 {
-    int code = list_hooks(cluster, arguments, arguments->channel, "", list);
+    Raftogram__V1__ListHooksRequest request = RAFTOGRAM__V1__LIST_HOOKS_REQUEST__INIT;
+    request.channel_id = field_of_text(arguments->channel);
+    request.limit = LIST_LIMIT;
+    int code =
+        channel_call(cluster, CALL_READ, "ListHooks", arguments->channel, &request.base, list);
     if (code != 0) {
         return code;
     }
@@ -363,17 +311,15 @@ static int send_test(struct cluster *cluster, const struct arguments *arguments,
 {
     char key[KEY_BYTES];
     Raftogram__V1__SendMessageRequest request = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
-    Raftogram__V1__SendMessageResponse *response;
+    SCOPED_PROTO Raftogram__V1__SendMessageResponse *response = NULL;
     request.channel_id = field_of_text(arguments->channel);
     request.author_id = field_of_text(arguments_have_login(arguments) ? NULL : getenv("USER"));
     request.client_message_id = make_key(key);
     request.payload = field_of_bytes(bytes_of_text(text_of_test(arguments)));
-    int code = channel_call(cluster, CALL_REPEATABLE, "/raftogram.v1.Messenger/SendMessage",
-                            request.channel_id, &request.base,
-                            &raftogram__v1__send_message_response__descriptor, &response);
+    int code = channel_call(cluster, CALL_REPEATABLE, "SendMessage", request.channel_id,
+                            &request.base, &response);
     if (code == 0) {
         *sequence = response->sequence;
-        raftogram__v1__send_message_response__free_unpacked(response, NULL);
     }
     return code;
 }
@@ -415,22 +361,19 @@ static int await_delivery(struct cluster *cluster, const struct arguments *argum
     uint64_t end_ms =
         now_ms() + (arguments->has_timeout ? arguments->timeout_ms : DELIVERY_WAIT_MS_DEFAULT);
     for (;;) {
-        Raftogram__V1__ListHooksResponse *list = NULL;
+        SCOPED_PROTO Raftogram__V1__ListHooksResponse *list = NULL;
         const Raftogram__V1__Hook *hook = NULL;
         int code = find_outgoing(cluster, arguments, &list, &hook);
-        bool is_over = code != 0;
-        if (code == 0) {
-            struct bytes loss = loss_of(hook->last_error);
-            bool is_failing = hook->last_error[loss.size] != '\0';
-            bool is_past = hook->delivered_sequence >= sequence;
-            bool is_delivered = is_past && bytes_equal(loss, loss_of(old_error));
-            is_over = is_past || (is_failing && strcmp(hook->last_error, old_error) != 0) ||
-                      now_ms() >= end_ms;
-            code = is_over ? report_delivery(arguments, hook, sequence, is_delivered) : 0;
-        }
-        raftogram__v1__list_hooks_response__free_unpacked(list, NULL);
-        if (is_over) {
+        if (code != 0) {
             return code;
+        }
+        struct bytes loss = loss_of(hook->last_error);
+        bool is_failing = hook->last_error[loss.size] != '\0';
+        bool is_past = hook->delivered_sequence >= sequence;
+        bool is_delivered = is_past && bytes_equal(loss, loss_of(old_error));
+        if (is_past || (is_failing && strcmp(hook->last_error, old_error) != 0) ||
+            now_ms() >= end_ms) {
+            return report_delivery(arguments, hook, sequence, is_delivered);
         }
         (void)poll(NULL, 0, DELIVERY_POLL_MS);
     }
@@ -438,18 +381,15 @@ static int await_delivery(struct cluster *cluster, const struct arguments *argum
 
 static int test_outgoing(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__ListHooksResponse *list = NULL;
+    SCOPED_PROTO Raftogram__V1__ListHooksResponse *list = NULL;
     const Raftogram__V1__Hook *hook = NULL;
     uint64_t sequence = 0;
     int code = find_outgoing(cluster, arguments, &list, &hook);
-    if (code == 0) {
-        code = send_test(cluster, arguments, &sequence);
+    if (code != 0) {
+        return code;
     }
-    if (code == 0) {
-        code = await_delivery(cluster, arguments, sequence, hook->last_error);
-    }
-    raftogram__v1__list_hooks_response__free_unpacked(list, NULL);
-    return code;
+    code = send_test(cluster, arguments, &sequence);
+    return code != 0 ? code : await_delivery(cluster, arguments, sequence, hook->last_error);
 }
 
 static int run_test(struct cluster *cluster, const struct arguments *arguments)
@@ -459,10 +399,7 @@ static int run_test(struct cluster *cluster, const struct arguments *arguments)
     }
     SCOPED(buf) url = {};
     int code = read_secret_operand(cluster, arguments->operands[1], &url);
-    if (code == 0) {
-        code = post(cluster, arguments, buf_text(&url));
-    }
-    return code;
+    return code != 0 ? code : post(cluster, arguments, buf_text(&url));
 }
 
 static int run_hook(struct cluster *cluster, const struct arguments *arguments)

@@ -4,6 +4,7 @@
 #include "cli/output.h"
 #include "cli/text.h"
 #include "client/input.h"
+#include "client/pager.h"
 #include "phalanx/kv.pb-c.h"
 #include "raftogram/v1/cluster.pb-c.h"
 #include "verbs.h"
@@ -12,9 +13,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-#define SERVICE "/phalanx.KV/"
-#define PAGE_KEYS_MAX 1000 /* what one ListKeys answers at most */
 
 /* Turns an error text of phalanx.KV into a status. The texts are those of its document. */
 static void judge_error(const char *error, const char *leader, struct answer *answer)
@@ -71,18 +69,10 @@ static void print_value(const char *value)
 static int run_get(struct cluster *cluster, const struct arguments *arguments)
 {
     Phalanx__ReadRequest request = PHALANX__READ_REQUEST__INIT;
-    Phalanx__ReadResponse *response;
+    SCOPED_PROTO Phalanx__ReadResponse *response = NULL;
     request.key = arguments->operands[0];
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = SERVICE "Read",
-        .what = "key",
-        .name = request.key,
-        .request = &request.base,
-        .response = &phalanx__read_response__descriptor,
-        .judge = judge_read,
-    };
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    int code = CLUSTER_CALL(cluster, CALL_READ, "Read", &request.base, &response, .what = "key",
+                            .name = request.key, .judge = judge_read);
     if (code != 0) {
         return code;
     }
@@ -95,7 +85,6 @@ static int run_get(struct cluster *cluster, const struct arguments *arguments)
         complain("no such key: %s", request.key);
         code = EXIT_REFUSED;
     }
-    phalanx__read_response__free_unpacked(response, NULL);
     return code;
 }
 
@@ -119,19 +108,18 @@ const struct verb verb_get = {
 static int propose(struct cluster *cluster, const struct arguments *arguments, struct bytes data)
 {
     Phalanx__ProposeRequest request = PHALANX__PROPOSE_REQUEST__INIT;
-    Phalanx__ProposeResponse *response;
+    SCOPED_PROTO Phalanx__ProposeResponse *response = NULL;
     request.data = field_of_bytes(data);
     const struct cluster_call call = {
         /* A repeated write could undo what another client wrote in between. */
         .kind = CALL_ONCE,
-        .path = SERVICE "Propose",
+        .method = "Propose",
         .what = "key",
         .name = arguments->operands[0],
         .request = &request.base,
-        .response = &phalanx__propose_response__descriptor,
         .judge = judge_propose,
     };
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    int code = cluster_call(cluster, &call, &response);
     if (code != 0) {
         return code;
     }
@@ -140,7 +128,6 @@ static int propose(struct cluster *cluster, const struct arguments *arguments, s
     } else {
         puts("OK");
     }
-    phalanx__propose_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -168,13 +155,8 @@ static int run_command(struct cluster *cluster, const struct arguments *argument
         json_append_string(&data, *value);
     }
     buf_append_byte(&data, '}');
-    int code = EXIT_REFUSED;
-    if (buf_failed(&data)) {
-        complain("out of memory for the command");
-    } else {
-        code = propose(cluster, arguments, buf_bytes(&data));
-    }
-    return code;
+    require_memory(!buf_failed(&data));
+    return propose(cluster, arguments, buf_bytes(&data));
 }
 
 static int run_put(struct cluster *cluster, const struct arguments *arguments)
@@ -183,14 +165,10 @@ static int run_put(struct cluster *cluster, const struct arguments *arguments)
     if (!bytes_equal(value, bytes_of_text("-"))) {
         return run_command(cluster, arguments, "SET", &value);
     }
-    struct buf input;
-    int code = input_read(cluster, &input, "a value");
-    if (code == 0) {
-        value = buf_bytes(&input);
-        code = run_command(cluster, arguments, "SET", &value);
-    }
-    buf_finish(&input);
-    return code;
+    SCOPED(buf) input = {};
+    const int code = input_read(cluster, &input, "a value");
+    value = buf_bytes(&input);
+    return code != 0 ? code : run_command(cluster, arguments, "SET", &value);
 }
 
 const struct verb verb_put = {
@@ -234,71 +212,24 @@ const struct verb verb_del = {
 
 /* ---- keys ---- */
 
-static void print_keys(struct table *table, const Raftogram__V1__ListKeysResponse *page)
+static void add_key(struct table *table, const void *key)
 {
-    for (size_t i = 0; i < page->n_keys; i++) {
-        table_add_text(table, page->keys[i]);
-    }
-    table_print(table);
-}
-
-/* Prints the elements of one page. All pages together are one JSON object. */
-static void print_keys_json(const Raftogram__V1__ListKeysResponse *page, bool is_first)
-{
-    SCOPED(buf) text = {};
-    for (size_t i = 0; i < page->n_keys; i++) {
-        if (!is_first || i > 0) {
-            buf_append_byte(&text, ',');
-        }
-        json_append_string(&text, bytes_of_text(page->keys[i]));
-    }
-    output_json_text(buf_text(&text));
+    table_add_text(table, key);
 }
 
 static int run_keys(struct cluster *cluster, const struct arguments *arguments)
 {
-    static const char *const headers[] = {"KEY"};
-    struct table table = {.headers = headers, .columns = 1};
     Raftogram__V1__ListKeysRequest request = RAFTOGRAM__V1__LIST_KEYS_REQUEST__INIT;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = "/raftogram.v1.Cluster/ListKeys",
-        .request = &request.base,
-        .response = &raftogram__v1__list_keys_response__descriptor,
-    };
-    char after[CLUSTER_ID_BYTES_MAX + 1] = "";
-    uint32_t left = arguments->limit == 0 ? UINT32_MAX : arguments->limit;
-    bool has_more = true;
-    bool is_first = true;
-    int code = 0;
-    request.after_key = after;
     request.prefix = field_of_text(arguments->prefix);
-    while (has_more && left > 0) {
-        Raftogram__V1__ListKeysResponse *page;
-        request.limit = left < PAGE_KEYS_MAX ? left : PAGE_KEYS_MAX;
-        code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
-        if (code != 0) {
-            break;
-        }
-        if (arguments->is_json) {
-            fputs(is_first ? "{\"keys\":[" : "", stdout);
-            print_keys_json(page, is_first);
-        } else {
-            print_keys(&table, page);
-        }
-        is_first = false;
-        left -= page->n_keys < left ? (uint32_t)page->n_keys : left;
-        has_more = page->has_more && page->n_keys > 0;
-        if (has_more) {
-            snprintf(after, sizeof(after), "%s", page->keys[page->n_keys - 1]);
-        }
-        raftogram__v1__list_keys_response__free_unpacked(page, NULL);
-    }
-    if (arguments->is_json && code == 0) {
-        printf("],\"hasMore\":%s}\n", has_more ? "true" : "false");
-    }
-    table_finish(&table);
-    return code;
+    SCOPED(pager) pager = {
+        .cluster = cluster,
+        .call = {.method = "ListKeys", .request = &request.base},
+        .limit = arguments->limit,
+        .is_json = arguments->is_json,
+        .table = TABLE("KEY"),
+        .add_row = add_key,
+    };
+    return pager_print(&pager);
 }
 
 const struct verb verb_keys = {

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "client/pager.h"
 #include "mail/relay_calls.h"
 
 #include <poll.h>
@@ -20,7 +21,6 @@
 #define POLL_MS 1000
 #define REFRESH_MS 10000 /* another admin may be sending too */
 #define PROGRESS_MS 2000
-#define PAGE_TOKEN_BYTES_MAX 64
 
 enum state { DUE, PENDING, SENT, SKIPPED, UNADDRESSED, FAILED, UNKNOWN, STATES };
 /* A person's best invite. */
@@ -126,28 +126,19 @@ static void follow_invite(struct run *run, struct invitee *person)
 
 static int refresh(struct run *run)
 {
-    char token[PAGE_TOKEN_BYTES_MAX] = "";
     Raftogram__V1__GetMailStatusRequest request = RAFTOGRAM__V1__GET_MAIL_STATUS_REQUEST__INIT;
     request.with_invites = true;
-    request.page_token = token;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("GetMailStatus"),
-        .request = &request.base,
-        .response = &raftogram__v1__get_mail_status_response__descriptor,
-    };
-    do {
-        Raftogram__V1__GetMailStatusResponse *page;
-        const int code = cluster_call(run->cluster, &call, (ProtobufCMessage **)&page);
-        if (code != 0) {
-            return code;
-        }
+    SCOPED(pager) pager = {.cluster = run->cluster,
+                           .call = {.method = "GetMailStatus", .request = &request.base}};
+    while (pager_next(&pager)) {
+        const Raftogram__V1__GetMailStatusResponse *page = pager.page;
         for (size_t i = 0; i < page->n_invites; i++) {
             note_invite(run, page->invites[i]);
         }
-        (void)snprintf(token, sizeof(token), "%s", page->next_page_token);
-        protobuf_c_message_free_unpacked(&page->base, NULL);
-    } while (token[0] != '\0');
+    }
+    if (pager.code != 0) {
+        return pager.code;
+    }
     for (size_t i = 0; i < run->count; i++) {
         if (run->people[i].state <= PENDING) {
             follow_invite(run, &run->people[i]);
@@ -229,21 +220,14 @@ static int skip_if_claimed(struct run *run, struct invitee *person)
     Raftogram__V1__GetUsersRequest request = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
     request.user_ids = &id;
     request.n_user_ids = 1;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("GetUsers"),
-        .request = &request.base,
-        .response = &raftogram__v1__get_users_response__descriptor,
-    };
-    Raftogram__V1__GetUsersResponse *response;
-    const int code = cluster_call(run->cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__GetUsersResponse *response = NULL;
+    const int code = CLUSTER_CALL(run->cluster, CALL_READ, "GetUsers", &request.base, &response);
     if (code != 0) {
         return code;
     }
     if (response->n_users == 1 && !response->users[0]->is_unclaimed) {
         conclude(run, person, SKIPPED, "has logged in");
     }
-    protobuf_c_message_free_unpacked(&response->base, NULL);
     return 0;
 }
 
@@ -257,12 +241,11 @@ static int attempt(struct run *run, struct invitee *person)
     struct answer refusal = {0};
     struct cluster_call call = {
         .kind = CALL_REPEATABLE, /* nobody has the code of a lost response */
-        .path = ACCOUNTS_PATH("CreateInvite"),
+        .method = "CreateInvite",
         .what = "user",
         .name = request.user_id,
         .refusal = &refusal,
         .request = &request.base,
-        .response = &raftogram__v1__create_invite_response__descriptor,
     };
     if (request.is_mailed) {
         const int checked = skip_if_claimed(run, person);
@@ -271,8 +254,8 @@ static int attempt(struct run *run, struct invitee *person)
         }
         mail_allow_for_relay(run->cluster, run->arguments, &call);
     }
-    Raftogram__V1__CreateInviteResponse *response = NULL;
-    int code = cluster_call(run->cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__CreateInviteResponse *response = NULL;
+    int code = cluster_call(run->cluster, &call, &response);
     if (code == EXIT_UNAVAILABLE && request.is_mailed &&
         answer_classify(cluster_last_error(run->cluster)) == ANSWER_UNKNOWN) {
         await_result(run, person, true);
@@ -283,7 +266,6 @@ static int attempt(struct run *run, struct invitee *person)
     }
     move(run, person, request.is_mailed ? SENT : UNADDRESSED);
     run->print(run->arguments, person->user, response, request.is_mailed ? "sent" : "no address");
-    protobuf_c_message_free_unpacked(&response->base, NULL);
     return 0;
 }
 

@@ -1,7 +1,6 @@
 /* `mail`: tries the relay, and shows why mails have failed. */
 #include "accounts/accounts.h"
 #include "cli/action.h"
-#include "cli/complain.h"
 #include "cli/field.h"
 #include "mail/relay_calls.h"
 #include "verbs.h"
@@ -11,34 +10,28 @@ static int run_test(struct cluster *cluster, const struct arguments *arguments)
     Raftogram__V1__TestMailRequest request = RAFTOGRAM__V1__TEST_MAIL_REQUEST__INIT;
     request.email = field_of_text(arguments->operands[1]);
     struct cluster_call call = {
-        .path = ACCOUNTS_PATH("TestMail"),
+        .method = "TestMail",
         .request = &request.base,
-        .response = &raftogram__v1__test_mail_response__descriptor,
     };
     mail_allow_for_relay(cluster, arguments, &call);
     /* Each node has its own login at the relay, so the call must not go on to the leader. */
     if (arguments->has_address) {
         cluster_set_forwarding(cluster, true);
     }
-    ProtobufCMessage *response;
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
     const int code = cluster_call(cluster, &call, &response);
     if (code != 0) {
         return code;
     }
-    if (arguments->is_json) {
-        output_json(response, NULL);
-    } else {
-        accounts_say(stdout, "The relay has accepted a mail from the node %s to %s.",
-                     cluster_address(cluster, cluster_current(cluster)), request.email);
-    }
-    protobuf_c_message_free_unpacked(response, NULL);
+    accounts_report(arguments, response, "The relay has accepted a mail from the node %s to %s.",
+                    cluster_address(cluster, cluster_current(cluster)), request.email);
     return 0;
 }
 
 static void print_status(const Raftogram__V1__GetMailStatusResponse *status)
 {
     char time[ACCOUNTS_TIME_BYTES];
-    struct buf state = {0};
+    SCOPED(buf) state = {};
     for (size_t i = 0; i < status->n_disabled_node_ids; i++) {
         buf_printf(&state, "%s%s", i == 0 ? "OFF on " : ", ", status->disabled_node_ids[i]);
     }
@@ -49,7 +42,6 @@ static void print_status(const Raftogram__V1__GetMailStatusResponse *status)
     }
     accounts_say(stdout, "Mail is %s. Last sent: %s", buf_text(&state),
                  accounts_format_time(status->last_sent_unix_ms, time));
-    buf_finish(&state);
     for (size_t i = 0; i < status->n_failures; i++) {
         const Raftogram__V1__MailFailure *failure = status->failures[i];
         accounts_say(stdout, "%s  %s%s%s failed: %s", accounts_format_time(failure->unix_ms, time),
@@ -60,16 +52,8 @@ static void print_status(const Raftogram__V1__GetMailStatusResponse *status)
 
 static int run_status(struct cluster *cluster, const struct arguments *arguments)
 {
-    const Raftogram__V1__GetMailStatusRequest request =
-        RAFTOGRAM__V1__GET_MAIL_STATUS_REQUEST__INIT;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("GetMailStatus"),
-        .request = &request.base,
-        .response = &raftogram__v1__get_mail_status_response__descriptor,
-    };
-    Raftogram__V1__GetMailStatusResponse *response;
-    const int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__GetMailStatusResponse *response = NULL;
+    const int code = CLUSTER_CALL(cluster, CALL_READ, "GetMailStatus", NULL, &response);
     if (code != 0) {
         return code;
     }
@@ -78,7 +62,6 @@ static int run_status(struct cluster *cluster, const struct arguments *arguments
     } else {
         print_status(response);
     }
-    protobuf_c_message_free_unpacked(&response->base, NULL);
     return 0;
 }
 
@@ -88,14 +71,7 @@ static int run_mail(struct cluster *cluster, const struct arguments *arguments)
         {"test", "ADDRESS", 1, 1, 0, run_test},
         {"status", "", 0, 0, 0, run_status},
     };
-    const struct action *action =
-        action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
-    if (action == NULL) {
-        complain("mail is followed by test or status, not by \"%s\"; see raftogramctl mail -h",
-                 arguments->operands[0]);
-        return EXIT_USAGE;
-    }
-    return action_run(action, cluster, arguments);
+    return action_dispatch(actions, sizeof(actions) / sizeof(actions[0]), cluster, arguments);
 }
 
 const struct verb verb_mail = {

@@ -29,29 +29,23 @@ static void explain(const struct arguments *arguments, const struct affected_hoo
 static int move(struct cluster *cluster, const struct arguments *arguments,
                 const ProtobufCMessage *request, struct affected_hooks hooks)
 {
-    Raftogram__V1__ChannelResponse *response;
-    int code = channel_call(cluster, CALL_ONCE, "/raftogram.v1.Messenger/MakeChannelPrivate",
-                            arguments->operands[1], request,
-                            &raftogram__v1__channel_response__descriptor, &response);
+    SCOPED_PROTO Raftogram__V1__ChannelResponse *response = NULL;
+    int code = channel_call(cluster, CALL_ONCE, "MakeChannelPrivate", arguments->operands[1],
+                            request, &response);
     if (code != 0) {
         return code;
     }
     if (response->channel == NULL) {
         complain("the response has no channel");
-        raftogram__v1__channel_response__free_unpacked(response, NULL);
         return EXIT_REFUSED;
     }
     hooks.channel_id = response->channel->channel_id;
-    if (arguments->is_json) {
-        output_json(&response->channel->base, NULL);
-    } else {
-        accounts_say(stdout, "%s is its id as a private channel", hooks.channel_id);
-    }
+    accounts_report(arguments, &response->channel->base, "%s is its id as a private channel",
+                    hooks.channel_id);
     if (!prompt_is_attended(arguments)) {
         explain(arguments, &hooks);
     }
     affected_hooks_report(cluster, &hooks);
-    raftogram__v1__channel_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -88,7 +82,7 @@ int make_private_run(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__MakeChannelPrivateRequest request =
         RAFTOGRAM__V1__MAKE_CHANNEL_PRIVATE_REQUEST__INIT;
-    struct users members;
+    SCOPED(users) members = {};
     /* An empty list is refused: a script's unset variable must not admit all who have joined. */
     char *list = field_of_text(arguments->members);
     const bool has_list = (arguments->options & OPTION(MEMBERS)) != 0;
@@ -96,11 +90,8 @@ int make_private_run(struct cluster *cluster, const struct arguments *arguments)
     request.channel_id = arguments->operands[1];
     request.member_ids = members.ids;
     request.n_member_ids = members.count;
-    struct affected_hooks hooks = {.channel_id = request.channel_id};
+    SCOPED(affected_hooks) hooks = {.channel_id = request.channel_id};
     code = code == 0 ? affected_hooks_load(cluster, &hooks) : code;
     code = code == 0 ? confirm(cluster, arguments, &hooks) : code;
-    code = code == 0 ? move(cluster, arguments, &request.base, hooks) : code;
-    affected_hooks_finish(&hooks);
-    buf_finish(&members.text);
-    return code;
+    return code == 0 ? move(cluster, arguments, &request.base, hooks) : code;
 }

@@ -19,7 +19,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SERVICE "/raftogram.v1.Messenger/"
 /* SendMessages takes 1000 messages and 1 MiB. */
 #define BATCH_MESSAGES_MAX 1000
 #define BATCH_BYTES_MAX (1u << 20)
@@ -209,28 +208,25 @@ static void note_sent(struct sending *sending, const Raftogram__V1__SendMessageR
 /* A message alone may be larger than a batch. */
 static int call_single(struct sending *sending, struct cluster_call *call)
 {
-    Raftogram__V1__SendMessageResponse *response;
-    call->path = SERVICE "SendMessage";
+    SCOPED_PROTO Raftogram__V1__SendMessageResponse *response = NULL;
+    call->method = "SendMessage";
     call->request = &sending->rows[0].base;
-    call->response = &raftogram__v1__send_message_response__descriptor;
-    int code = cluster_call(sending->cluster, call, (ProtobufCMessage **)&response);
+    int code = cluster_call(sending->cluster, call, &response);
     if (code == 0) {
         note_sent(sending, response);
-        raftogram__v1__send_message_response__free_unpacked(response, NULL);
     }
     return code;
 }
 
 static int call_batch(struct sending *sending, struct cluster_call *call)
 {
-    Raftogram__V1__SendMessagesResponse *response;
+    SCOPED_PROTO Raftogram__V1__SendMessagesResponse *response = NULL;
     Raftogram__V1__SendMessagesRequest request = RAFTOGRAM__V1__SEND_MESSAGES_REQUEST__INIT;
     request.n_messages = sending->count;
     request.messages = sending->list;
-    call->path = SERVICE "SendMessages";
+    call->method = "SendMessages";
     call->request = &request.base;
-    call->response = &raftogram__v1__send_messages_response__descriptor;
-    int code = cluster_call(sending->cluster, call, (ProtobufCMessage **)&response);
+    int code = cluster_call(sending->cluster, call, &response);
     if (code != 0) {
         return code;
     }
@@ -241,7 +237,6 @@ static int call_batch(struct sending *sending, struct cluster_call *call)
     for (size_t i = 0; i < response->n_results && code == 0; i++) {
         note_sent(sending, response->results[i]);
     }
-    raftogram__v1__send_messages_response__free_unpacked(response, NULL);
     return code;
 }
 
@@ -284,9 +279,7 @@ static void show_progress(struct sending *sending, bool is_over)
 
 static void print_summary(const struct sending *sending)
 {
-    static const char *const headers[] = {"CHANNEL", "MESSAGES", "DEDUPLICATED",
-                                          "FIRST",   "LAST",     "ID"};
-    struct table table = {.headers = headers, .columns = 6};
+    SCOPED(table) table = TABLE("CHANNEL", "MESSAGES", "DEDUPLICATED", "FIRST", "LAST", "ID");
     table_add_text(&table, sending->channel_id);
     table_add_number(&table, sending->sent);
     table_add_number(&table, sending->deduplicated);
@@ -294,7 +287,6 @@ static void print_summary(const struct sending *sending)
     table_add_number(&table, sending->last_sequence);
     table_add_text(&table, sending->id);
     table_print(&table);
-    table_finish(&table);
 }
 
 static void print_summary_json(const struct sending *sending)
@@ -344,12 +336,7 @@ int send_lines(struct cluster *cluster, const struct arguments *arguments, const
     struct sending *sending = calloc(1, sizeof(*sending));
     size_t id_size = strlen(id) + LINE_NUMBER_BYTES_MAX;
     char *ids = malloc(BATCH_MESSAGES_MAX * id_size);
-    if (sending == NULL || ids == NULL) {
-        complain("out of memory");
-        free(sending);
-        free(ids);
-        return EXIT_REFUSED;
-    }
+    require_memory(sending != NULL && ids != NULL);
     sending->cluster = cluster;
     sending->channel_id = arguments->operands[0];
     sending->arguments = arguments;

@@ -19,7 +19,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define SERVICE "/raftogram.v1.Messenger/"
 #define PAGE_MESSAGES_MAX 1000    /* of one ReadHistory */
 #define HISTORY_LIMIT_DEFAULT 100 /* the same as the service's */
 #define MESSAGE_ID_RANDOM_BYTES 16
@@ -37,14 +36,12 @@ static void make_message_id(char out[2 * MESSAGE_ID_RANDOM_BYTES + 1])
 static void print_sent(const Raftogram__V1__SendMessageRequest *request,
                        const Raftogram__V1__SendMessageResponse *response)
 {
-    static const char *const headers[] = {"CHANNEL", "SEQUENCE", "DEDUPLICATED", "ID"};
-    struct table table = {.headers = headers, .columns = 4};
+    SCOPED(table) table = TABLE("CHANNEL", "SEQUENCE", "DEDUPLICATED", "ID");
     table_add_text(&table, request->channel_id);
     table_add_number(&table, response->sequence);
     table_add_text(&table, response->deduplicated ? "yes" : "no");
     table_add_text(&table, request->client_message_id);
     table_print(&table);
-    table_finish(&table);
 }
 
 static void print_sent_json(const Raftogram__V1__SendMessageRequest *request,
@@ -77,7 +74,7 @@ static int send_uploaded(struct cluster *cluster, const struct arguments *argume
                          struct bytes payload, struct attachments *attachments)
 {
     Raftogram__V1__SendMessageRequest request = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
-    Raftogram__V1__SendMessageResponse *response;
+    SCOPED_PROTO Raftogram__V1__SendMessageResponse *response = NULL;
     char id[2 * MESSAGE_ID_RANDOM_BYTES + 1];
     make_message_id(id);
     request.channel_id = arguments->operands[0];
@@ -90,13 +87,12 @@ static int send_uploaded(struct cluster *cluster, const struct arguments *argume
     const struct cluster_call call = {
         /* The message id makes it idempotent. An empty id turns deduplication off. */
         .kind = request.client_message_id[0] == '\0' ? CALL_ONCE : CALL_REPEATABLE,
-        .path = SERVICE "SendMessage",
+        .method = "SendMessage",
         .what = "channel",
         .name = request.channel_id,
         .request = &request.base,
-        .response = &raftogram__v1__send_message_response__descriptor,
     };
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    int code = cluster_call(cluster, &call, &response);
     if (code == EXIT_UNAVAILABLE && request.client_message_id[0] != '\0') {
         complain("to try again without doubling it: -id %s", request.client_message_id);
     }
@@ -108,20 +104,15 @@ static int send_uploaded(struct cluster *cluster, const struct arguments *argume
     } else {
         print_sent(&request, response);
     }
-    raftogram__v1__send_message_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
 static int send_message(struct cluster *cluster, const struct arguments *arguments,
                         struct bytes payload)
 {
-    struct attachments attachments;
-    int code = attachments_upload(cluster, arguments, &attachments);
-    if (code == 0) {
-        code = send_uploaded(cluster, arguments, payload, &attachments);
-    }
-    attachments_finish(&attachments);
-    return code;
+    SCOPED(attachments) attachments = {};
+    const int code = attachments_upload(cluster, arguments, &attachments);
+    return code != 0 ? code : send_uploaded(cluster, arguments, payload, &attachments);
 }
 
 static int run_send_lines(struct cluster *cluster, const struct arguments *arguments)
@@ -163,18 +154,14 @@ static int run_send(struct cluster *cluster, const struct arguments *arguments)
     if (strcmp(text, "-") != 0) {
         return send_message(cluster, arguments, bytes_of_text(text));
     }
-    struct buf payload;
+    SCOPED(buf) payload = {};
     code = input_read(cluster, &payload, "a message");
     /* Without an id, empty input is most likely from a failed command before the pipe. */
     if (code == 0 && payload.size == 0 && arguments->id == NULL) {
         complain("stdin is empty: nothing was sent; to send an empty message, give -id");
-        code = EXIT_USAGE;
+        return EXIT_USAGE;
     }
-    if (code == 0) {
-        code = send_message(cluster, arguments, buf_bytes(&payload));
-    }
-    buf_finish(&payload);
-    return code;
+    return code != 0 ? code : send_message(cluster, arguments, buf_bytes(&payload));
 }
 
 const struct verb verb_send = {
@@ -229,29 +216,21 @@ static int history_page(struct cluster *cluster, const Raftogram__V1__ReadHistor
     if (thread != 0) {
         return thread_read_page(cluster, request, thread, out);
     }
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = SERVICE "ReadHistory",
-        .what = "channel",
-        .name = request->channel_id,
-        .request = &request->base,
-        .response = &raftogram__v1__read_history_response__descriptor,
-    };
-    return cluster_call(cluster, &call, (ProtobufCMessage **)out);
+    return CLUSTER_CALL(cluster, CALL_READ, "ReadHistory", &request->base, out, .what = "channel",
+                        .name = request->channel_id);
 }
 
 /* Finds the sequence before the first message of that time or later; UINT64_MAX: there is none. */
 static int find_time(struct cluster *cluster, char *channel_id, int64_t unix_ms, uint64_t *out)
 {
     Raftogram__V1__ReadHistoryRequest request = RAFTOGRAM__V1__READ_HISTORY_REQUEST__INIT;
-    Raftogram__V1__ReadHistoryResponse *page;
+    SCOPED_PROTO Raftogram__V1__ReadHistoryResponse *page = NULL;
     request.channel_id = channel_id;
     request.from_time_unix_ms = MAX(unix_ms, 1);
     request.limit = 1;
     const int code = history_page(cluster, &request, 0, &page);
     if (code == 0) {
         *out = page->n_messages > 0 ? page->messages[0]->sequence - 1 : UINT64_MAX;
-        raftogram__v1__read_history_response__free_unpacked(page, NULL);
     }
     return code;
 }
@@ -320,7 +299,7 @@ static int run_history(struct cluster *cluster, const struct arguments *argument
         message_output_print(&output, NULL, 0);
     }
     while (code == 0 && has_more && left > 0) {
-        Raftogram__V1__ReadHistoryResponse *page;
+        SCOPED_PROTO Raftogram__V1__ReadHistoryResponse *page = NULL;
         request.limit = left < PAGE_MESSAGES_MAX ? (uint32_t)left : PAGE_MESSAGES_MAX;
         code = history_page(cluster, &request, arguments->thread, &page);
         if (code != 0) {
@@ -334,7 +313,6 @@ static int run_history(struct cluster *cluster, const struct arguments *argument
         }
         has_more = page->has_more && count > 0 && count == page->n_messages &&
                    request.after_sequence < range.last;
-        raftogram__v1__read_history_response__free_unpacked(page, NULL);
     }
     if (code == 0 && has_more && !arguments->is_json && arguments->last == 0) {
         fflush(stdout);

@@ -14,19 +14,6 @@
 
 static const char *const days[] = {"mon", "tue", "wed", "thu", "fri", "sat", "sun"};
 
-static int get(struct cluster *cluster, Raftogram__V1__NotificationsResponse **out)
-{
-    const Raftogram__V1__GetNotificationsRequest request =
-        RAFTOGRAM__V1__GET_NOTIFICATIONS_REQUEST__INIT;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("GetNotifications"),
-        .request = &request.base,
-        .response = &raftogram__v1__notifications_response__descriptor,
-    };
-    return cluster_call(cluster, &call, (ProtobufCMessage **)out);
-}
-
 static Raftogram__V1__NotificationSettings
 settings_of(const Raftogram__V1__NotificationsResponse *response)
 {
@@ -34,15 +21,13 @@ settings_of(const Raftogram__V1__NotificationsResponse *response)
     return response->settings != NULL ? *response->settings : none;
 }
 
-/* Frees the response. */
-static int print(Raftogram__V1__NotificationsResponse *response, bool is_json)
+static int print(const Raftogram__V1__NotificationsResponse *response, bool is_json)
 {
-    static const char *const headers[] = {"MAIL", "ZONE", "HOURS"};
     const Raftogram__V1__NotificationSettings settings = settings_of(response);
     if (is_json) {
         output_json(&response->base, NULL);
     } else {
-        struct table table = {.headers = headers, .columns = 3};
+        SCOPED(table) table = TABLE("MAIL", "ZONE", "HOURS");
         SCOPED(buf) text = {};
         for (size_t i = 0; i < settings.n_hours; i++) {
             const Raftogram__V1__NotificationHours *hours = settings.hours[i];
@@ -54,9 +39,7 @@ static int print(Raftogram__V1__NotificationsResponse *response, bool is_json)
         table_add_text(&table, settings.time_zone[0] != '\0' ? settings.time_zone : "-");
         table_add_text(&table, text.size > 0 ? buf_text(&text) : "always");
         table_print(&table);
-        table_finish(&table);
     }
-    raftogram__v1__notifications_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -65,8 +48,8 @@ static int print(Raftogram__V1__NotificationsResponse *response, bool is_json)
 static int change(struct cluster *cluster, Raftogram__V1__NotificationSettings changed,
                   bool is_of_hours, bool is_json)
 {
-    Raftogram__V1__NotificationsResponse *current;
-    int code = get(cluster, &current);
+    SCOPED_PROTO Raftogram__V1__NotificationsResponse *current = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_READ, "GetNotifications", NULL, &current);
     if (code != 0) {
         return code;
     }
@@ -74,22 +57,15 @@ static int change(struct cluster *cluster, Raftogram__V1__NotificationSettings c
     settings.is_mail_off = is_of_hours ? settings_of(current).is_mail_off : changed.is_mail_off;
     Raftogram__V1__SetNotificationsRequest request = RAFTOGRAM__V1__SET_NOTIFICATIONS_REQUEST__INIT;
     request.settings = &settings;
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = ACCOUNTS_PATH("SetNotifications"),
-        .request = &request.base,
-        .response = &raftogram__v1__notifications_response__descriptor,
-    };
-    Raftogram__V1__NotificationsResponse *response;
-    code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
-    raftogram__v1__notifications_response__free_unpacked(current, NULL);
+    SCOPED_PROTO Raftogram__V1__NotificationsResponse *response = NULL;
+    code = CLUSTER_CALL(cluster, CALL_ONCE, "SetNotifications", &request.base, &response);
     return code != 0 ? code : print(response, is_json);
 }
 
 static int run_show(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__NotificationsResponse *response;
-    int code = get(cluster, &response);
+    SCOPED_PROTO Raftogram__V1__NotificationsResponse *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_READ, "GetNotifications", NULL, &response);
     return code != 0 ? code : print(response, arguments->is_json);
 }
 
@@ -195,15 +171,7 @@ static int run_notifications(struct cluster *cluster, const struct arguments *ar
     if (arguments->operand_count == 0) {
         return run_show(cluster, arguments);
     }
-    const struct action *action =
-        action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
-    if (action == NULL) {
-        complain("notifications is followed by show, mail, hours or always, not by \"%s\"; see "
-                 "raftogramctl notifications -h",
-                 arguments->operands[0]);
-        return EXIT_USAGE;
-    }
-    return action_run(action, cluster, arguments);
+    return action_dispatch(actions, sizeof(actions) / sizeof(actions[0]), cluster, arguments);
 }
 
 const struct verb verb_notifications = {

@@ -16,31 +16,19 @@
 
 static int get(struct cluster *cluster, Raftogram__V1__OrganizationResponse **out)
 {
-    const Raftogram__V1__GetOrganizationRequest request =
-        RAFTOGRAM__V1__GET_ORGANIZATION_REQUEST__INIT;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("GetOrganization"),
-        .request = &request.base,
-        .response = &raftogram__v1__organization_response__descriptor,
-    };
-    return cluster_call(cluster, &call, (ProtobufCMessage **)out);
+    return CLUSTER_CALL(cluster, CALL_READ, "GetOrganization", NULL, out);
 }
 
-/* Frees the response. */
-static int print(Raftogram__V1__OrganizationResponse *response, bool is_json)
+static int print(const Raftogram__V1__OrganizationResponse *response, bool is_json)
 {
-    static const char *const headers[] = {"NAME", "LOGO"};
     if (is_json) {
         output_json(&response->base, NULL);
     } else {
-        struct table table = {.headers = headers, .columns = 2};
+        SCOPED(table) table = TABLE("NAME", "LOGO");
         table_add_text(&table, response->name[0] != '\0' ? response->name : "-");
         table_add_text(&table, response->logo_url[0] != '\0' ? response->logo_url : "-");
         table_print(&table);
-        table_finish(&table);
     }
-    raftogram__v1__organization_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -49,55 +37,35 @@ static int set(struct cluster *cluster, const char *name, struct bytes logo, boo
     Raftogram__V1__SetOrganizationRequest request = RAFTOGRAM__V1__SET_ORGANIZATION_REQUEST__INIT;
     request.name = field_of_text(name);
     request.logo = field_of_bytes(logo);
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = ACCOUNTS_PATH("SetOrganization"),
-        .request = &request.base,
-        .response = &raftogram__v1__organization_response__descriptor,
-    };
-    Raftogram__V1__OrganizationResponse *response;
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__OrganizationResponse *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_ONCE, "SetOrganization", &request.base, &response);
     return code != 0 ? code : print(response, is_json);
 }
 
 static int run_show(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__OrganizationResponse *response;
+    SCOPED_PROTO Raftogram__V1__OrganizationResponse *response = NULL;
     int code = get(cluster, &response);
     return code != 0 ? code : print(response, arguments->is_json);
-}
-
-static int download_logo(struct cluster *cluster, Raftogram__V1__GetLogoResponse **out)
-{
-    const Raftogram__V1__GetLogoRequest request = RAFTOGRAM__V1__GET_LOGO_REQUEST__INIT;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("GetLogo"),
-        .request = &request.base,
-        .response = &raftogram__v1__get_logo_response__descriptor,
-    };
-    return cluster_call(cluster, &call, (ProtobufCMessage **)out);
 }
 
 /* SetOrganization replaces both, so the logo is sent again. */
 static int run_name(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__OrganizationResponse *current;
+    SCOPED_PROTO Raftogram__V1__OrganizationResponse *current = NULL;
     int code = get(cluster, &current);
     if (code != 0) {
         return code;
     }
-    Raftogram__V1__GetLogoResponse *logo = NULL;
-    code = current->logo_url[0] != '\0' ? download_logo(cluster, &logo) : 0;
-    raftogram__v1__organization_response__free_unpacked(current, NULL);
+    SCOPED_PROTO Raftogram__V1__GetLogoResponse *logo = NULL;
+    code =
+        current->logo_url[0] != '\0' ? CLUSTER_CALL(cluster, CALL_READ, "GetLogo", NULL, &logo) : 0;
     if (code != 0) {
         return code;
     }
     const struct bytes image =
         logo != NULL ? (struct bytes){logo->image.data, logo->image.len} : (struct bytes){0};
-    code = set(cluster, arguments->operands[1], image, arguments->is_json);
-    raftogram__v1__get_logo_response__free_unpacked(logo, NULL);
-    return code;
+    return set(cluster, arguments->operands[1], image, arguments->is_json);
 }
 
 static int read_logo(const char *operand, struct buf *out)
@@ -128,22 +96,17 @@ static int read_logo(const char *operand, struct buf *out)
 static int run_logo(struct cluster *cluster, const struct arguments *arguments)
 {
     SCOPED(buf) logo = {};
-    Raftogram__V1__OrganizationResponse *current = NULL;
+    SCOPED_PROTO Raftogram__V1__OrganizationResponse *current = NULL;
     int code = arguments->operand_count > 1 ? read_logo(arguments->operands[1], &logo) : 0;
     code = code == 0 ? get(cluster, &current) : code;
-    if (code == 0) {
-        code = set(cluster, current->name, buf_bytes(&logo), arguments->is_json);
-        raftogram__v1__organization_response__free_unpacked(current, NULL);
-    }
-    return code;
+    return code == 0 ? set(cluster, current->name, buf_bytes(&logo), arguments->is_json) : code;
 }
 
 /* ---- links ---- */
 
 static void print_links(const char *call_url, Raftogram__V1__LinkPattern **patterns, size_t count)
 {
-    static const char *const headers[] = {"FOR", "URL"};
-    struct table table = {.headers = headers, .columns = 2};
+    SCOPED(table) table = TABLE("FOR", "URL");
     table_add_text(&table, "(calls)");
     table_add_text(&table, call_url[0] != '\0' ? call_url : "-");
     for (size_t i = 0; i < count; i++) {
@@ -151,44 +114,31 @@ static void print_links(const char *call_url, Raftogram__V1__LinkPattern **patte
         table_add_text(&table, patterns[i]->url);
     }
     table_print(&table);
-    table_finish(&table);
 }
 
 /* GetOrganization leaves the links out for a caller without a valid login, so that is checked. */
 static int get_links(struct cluster *cluster, Raftogram__V1__OrganizationResponse **out)
 {
-    Raftogram__V1__UserResponse *identity;
-    int code = accounts_ask_who(cluster, &identity);
-    if (code != 0) {
-        return code;
-    }
-    raftogram__v1__user_response__free_unpacked(identity, NULL);
-    return get(cluster, out);
+    const int code = CLUSTER_CALL(cluster, CALL_READ, "WhoAmI", NULL, NULL);
+    return code != 0 ? code : get(cluster, out);
 }
 
 static int run_links(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__OrganizationResponse *current;
+    SCOPED_PROTO Raftogram__V1__OrganizationResponse *current = NULL;
     int code = get_links(cluster, &current);
     if (code != 0 || arguments->is_json) {
         return code != 0 ? code : print(current, true);
     }
     print_links(current->call_url, current->patterns, current->n_patterns);
-    raftogram__v1__organization_response__free_unpacked(current, NULL);
     return EXIT_DONE;
 }
 
 static int set_links(struct cluster *cluster, const Raftogram__V1__SetLinksRequest *request,
                      bool is_json)
 {
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = ACCOUNTS_PATH("SetLinks"),
-        .request = &request->base,
-        .response = &raftogram__v1__set_links_response__descriptor,
-    };
-    Raftogram__V1__SetLinksResponse *response;
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__SetLinksResponse *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_ONCE, "SetLinks", &request->base, &response);
     if (code != 0) {
         return code;
     }
@@ -197,7 +147,6 @@ static int set_links(struct cluster *cluster, const Raftogram__V1__SetLinksReque
     } else {
         print_links(response->call_url, response->patterns, response->n_patterns);
     }
-    raftogram__v1__set_links_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -205,7 +154,7 @@ static int set_links(struct cluster *cluster, const Raftogram__V1__SetLinksReque
  * Without a `url`, the prefix is removed. */
 static int change_link(struct cluster *cluster, const char *prefix, const char *url, bool is_json)
 {
-    Raftogram__V1__OrganizationResponse *current;
+    SCOPED_PROTO Raftogram__V1__OrganizationResponse *current = NULL;
     int code = get_links(cluster, &current);
     if (code != 0) {
         return code;
@@ -231,7 +180,6 @@ static int change_link(struct cluster *cluster, const char *prefix, const char *
     } else {
         code = set_links(cluster, &request, is_json);
     }
-    raftogram__v1__organization_response__free_unpacked(current, NULL);
     return code;
 }
 
@@ -263,15 +211,7 @@ static int run_organization(struct cluster *cluster, const struct arguments *arg
     if (arguments->operand_count == 0) {
         return run_show(cluster, arguments);
     }
-    const struct action *action =
-        action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
-    if (action == NULL) {
-        complain("organization is followed by show, name, logo, remove-logo, links, link, "
-                 "remove-link or call-url, not by \"%s\"; see raftogramctl organization -h",
-                 arguments->operands[0]);
-        return EXIT_USAGE;
-    }
-    return action_run(action, cluster, arguments);
+    return action_dispatch(actions, sizeof(actions) / sizeof(actions[0]), cluster, arguments);
 }
 
 const struct verb verb_organization = {

@@ -62,13 +62,7 @@ static Raftogram__V1__ListHandoversResponse *list_handovers(struct cluster *clus
 {
     Raftogram__V1__ListHandoversRequest request = RAFTOGRAM__V1__LIST_HANDOVERS_REQUEST__INIT;
     request.user_id = user_id;
-    const struct cluster_call call = {
-        .path = ACCOUNTS_PATH("ListHandovers"),
-        .request = &request.base,
-        .response = &raftogram__v1__list_handovers_response__descriptor,
-    };
-    return (void *)cluster_call_at(cluster, cluster_current(cluster), &call, arguments->timeout_ms,
-                                   answer);
+    return cluster_try(cluster, "ListHandovers", &request.base, arguments->timeout_ms, answer);
 }
 
 void leavers_report(struct cluster *cluster, const struct arguments *arguments, char *user_id,
@@ -81,7 +75,7 @@ void leavers_report(struct cluster *cluster, const struct arguments *arguments, 
                           "for whoever still needs it.");
     }
     print_hooks(out, response);
-    Raftogram__V1__ListHandoversResponse *list =
+    SCOPED_PROTO Raftogram__V1__ListHandoversResponse *list =
         list_handovers(cluster, arguments, user_id, &answer);
     if (list != NULL) {
         print_handovers(out, list);
@@ -90,7 +84,6 @@ void leavers_report(struct cluster *cluster, const struct arguments *arguments, 
         accounts_say(stderr, "Owned channels and tokens of bots are not listed: %s",
                      answer.message);
     }
-    raftogram__v1__list_handovers_response__free_unpacked(list, NULL);
 }
 
 /* ---- tokens of bots ---- */
@@ -100,16 +93,9 @@ int leavers_adopt_token(struct cluster *cluster, char *bot_id, char *token_id, F
     Raftogram__V1__AdoptTokenRequest request = RAFTOGRAM__V1__ADOPT_TOKEN_REQUEST__INIT;
     request.user_id = bot_id;
     request.token_id = token_id;
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = ACCOUNTS_PATH("AdoptToken"),
-        .what = "token",
-        .name = token_id,
-        .request = &request.base,
-        .response = &raftogram__v1__adopt_token_response__descriptor,
-    };
-    ProtobufCMessage *response;
-    const int code = cluster_call(cluster, &call, &response);
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
+    const int code = CLUSTER_CALL(cluster, CALL_ONCE, "AdoptToken", &request.base, &response,
+                                  .what = "token", .name = token_id);
     if (code != 0) {
         return code;
     }
@@ -118,7 +104,6 @@ int leavers_adopt_token(struct cluster *cluster, char *bot_id, char *token_id, F
     } else {
         accounts_say(out, "Adopted %s of %s.", token_id, bot_id);
     }
-    protobuf_c_message_free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -157,7 +142,7 @@ int leavers_offer_tokens(struct cluster *cluster, const struct arguments *argume
 {
     struct answer answer;
     FILE *out = arguments->is_json ? stderr : stdout;
-    Raftogram__V1__ListHandoversResponse *list =
+    SCOPED_PROTO Raftogram__V1__ListHandoversResponse *list =
         list_handovers(cluster, arguments, user_id, &answer);
     if (list == NULL) {
         if ((arguments->options & OPTION(ADOPT)) == 0) {
@@ -180,7 +165,6 @@ int leavers_offer_tokens(struct cluster *cluster, const struct arguments *argume
             code = leavers_adopt_token(cluster, item->bot_id, item->token->token_id, out);
         }
     }
-    raftogram__v1__list_handovers_response__free_unpacked(list, NULL);
     return code;
 }
 
@@ -192,22 +176,15 @@ static int await_erasure(struct cluster *cluster, char *user_id)
     Raftogram__V1__GetUsersRequest request = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
     request.user_ids = &user_id;
     request.n_user_ids = 1;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("GetUsers"),
-        .request = &request.base,
-        .response = &raftogram__v1__get_users_response__descriptor,
-    };
     accounts_say(stderr, "Waiting for the erasure, which goes on even if you stop this command.");
     for (bool is_erasing = true; is_erasing;) {
-        Raftogram__V1__GetUsersResponse *found;
+        SCOPED_PROTO Raftogram__V1__GetUsersResponse *found = NULL;
         (void)poll(NULL, 0, ERASURE_POLL_MS);
-        int code = cluster_call(cluster, &call, (ProtobufCMessage **)&found);
+        int code = CLUSTER_CALL(cluster, CALL_READ, "GetUsers", &request.base, &found);
         if (code != 0) {
             return code;
         }
         is_erasing = found->n_users > 0 && found->users[0]->is_erasing;
-        raftogram__v1__get_users_response__free_unpacked(found, NULL);
     }
     return EXIT_DONE;
 }
@@ -217,16 +194,9 @@ static int erase(struct cluster *cluster, const struct arguments *arguments)
     Raftogram__V1__EraseUserRequest request = RAFTOGRAM__V1__ERASE_USER_REQUEST__INIT;
     request.user_id = arguments->operands[1];
     request.erase_messages = (arguments->options & OPTION(MESSAGES)) != 0;
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = ACCOUNTS_PATH("EraseUser"),
-        .what = "user",
-        .name = request.user_id,
-        .request = &request.base,
-        .response = &raftogram__v1__erase_user_response__descriptor,
-    };
-    Raftogram__V1__EraseUserResponse *response;
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__EraseUserResponse *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_ONCE, "EraseUser", &request.base, &response,
+                            .what = "user", .name = request.user_id);
     if (code != 0) {
         return code;
     }
@@ -235,30 +205,30 @@ static int erase(struct cluster *cluster, const struct arguments *arguments)
         code = await_erasure(cluster, request.user_id);
         code = code != 0 ? code : holds_delay_erasure(cluster, request.user_id, &is_waiting);
     }
+    if (code != 0) {
+        return code;
+    }
     response->is_erasing = false;
     response->is_waiting_for_hold = is_waiting;
-    if (code == 0 && arguments->is_json) {
+    if (arguments->is_json) {
         output_json(&response->base, NULL);
-    } else if (code == 0 && is_waiting) {
+    } else if (is_waiting) {
         accounts_say(stdout, "Erased %s only in part%s.", request.user_id,
                      request.erase_messages ? "" : "; the messages stay");
-    } else if (code == 0) {
+    } else {
         accounts_say(stdout, "Erased %s%s.", request.user_id,
                      request.erase_messages ? ", with all messages" : "; the messages stay");
     }
-    if (code == 0 && is_waiting) {
+    if (is_waiting) {
         accounts_say(
             arguments->is_json ? stderr : stdout,
             "Conversations that are on hold were skipped. The erasure continues there when "
             "their holds end: see raftogramctl hold list.");
     }
-    if (code == 0) {
-        accounts_say(arguments->is_json ? stderr : stdout,
-                     "The nodes now remove the data from their disks, one after the other. Earlier "
-                     "backups keep it.");
-    }
-    raftogram__v1__erase_user_response__free_unpacked(response, NULL);
-    return code;
+    accounts_say(arguments->is_json ? stderr : stdout,
+                 "The nodes now remove the data from their disks, one after the other. Earlier "
+                 "backups keep it.");
+    return EXIT_DONE;
 }
 
 static int confirm_erasure(const struct arguments *arguments)
@@ -276,13 +246,12 @@ static int confirm_erasure(const struct arguments *arguments)
 
 int leavers_erase(struct cluster *cluster, const struct arguments *arguments)
 {
-    struct affected_hooks hooks = {.creator_id = arguments->operands[1]};
+    SCOPED(affected_hooks) hooks = {.creator_id = arguments->operands[1]};
     int code = affected_hooks_load(cluster, &hooks);
     code = code == 0 ? confirm_erasure(arguments) : code;
     code = code == 0 ? erase(cluster, arguments) : code;
     if (code == 0) {
         affected_hooks_report(cluster, &hooks);
     }
-    affected_hooks_finish(&hooks);
     return code;
 }

@@ -30,13 +30,12 @@ static Raftogram__V1__ChannelPolicy policy_of(const Raftogram__V1__Channel *chan
 
 static void show(const struct arguments *arguments, const Raftogram__V1__Channel *channel)
 {
-    static const char *const headers[] = {"RULE", "VALUE"};
     Raftogram__V1__ChannelPolicy policy = policy_of(channel);
     if (arguments->is_json) {
         output_json(&policy.base, NULL);
         return;
     }
-    struct table table = {.headers = headers, .columns = 2};
+    SCOPED(table) table = TABLE("RULE", "VALUE");
     for (size_t i = 0; i < RULE_COUNT; i++) {
         table_add_text(&table, rule_names[i]);
         table_add_text(&table, *rule_at(&policy, i) == ANYONE ? "anyone" : "restricted");
@@ -44,7 +43,6 @@ static void show(const struct arguments *arguments, const Raftogram__V1__Channel
     table_add_text(&table, "posters");
     conversation_add_users_cell(&table, policy.poster_ids, policy.n_poster_ids);
     table_print(&table);
-    table_finish(&table);
 }
 
 /* Returns what follows "NAME=", or NULL. */
@@ -95,15 +93,13 @@ static int set(struct cluster *cluster, const struct arguments *arguments,
 {
     Raftogram__V1__SetChannelPolicyRequest request =
         RAFTOGRAM__V1__SET_CHANNEL_POLICY_REQUEST__INIT;
-    Raftogram__V1__ChannelResponse *response;
+    SCOPED_PROTO Raftogram__V1__ChannelResponse *response = NULL;
     request.channel_id = arguments->operands[1];
     request.policy = policy;
-    int code = channel_call(cluster, CALL_ONCE, "/raftogram.v1.Messenger/SetChannelPolicy",
-                            request.channel_id, &request.base,
-                            &raftogram__v1__channel_response__descriptor, &response);
+    int code = channel_call(cluster, CALL_ONCE, "SetChannelPolicy", request.channel_id,
+                            &request.base, &response);
     if (code == 0) {
         show(arguments, response->channel);
-        raftogram__v1__channel_response__free_unpacked(response, NULL);
     }
     return code;
 }
@@ -113,17 +109,8 @@ static int set(struct cluster *cluster, const struct arguments *arguments,
 static void warn_of_strangers(struct cluster *cluster, const struct arguments *arguments,
                               struct users *posters)
 {
-    Raftogram__V1__GetUsersRequest request = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
-    request.user_ids = posters->ids;
-    request.n_user_ids = posters->count;
-    const struct cluster_call call = {
-        .path = ACCOUNTS_PATH("GetUsers"),
-        .request = &request.base,
-        .response = &raftogram__v1__get_users_response__descriptor,
-    };
-    struct answer answer;
-    Raftogram__V1__GetUsersResponse *found = (void *)cluster_call_at(
-        cluster, cluster_current(cluster), &call, arguments->timeout_ms, &answer);
+    SCOPED_PROTO Raftogram__V1__GetUsersResponse *found =
+        accounts_try_users(cluster, arguments, posters->ids, posters->count);
     (void)fflush(stdout);
     for (size_t i = 0; found != NULL && i < posters->count; i++) {
         bool has_account = false;
@@ -135,7 +122,6 @@ static void warn_of_strangers(struct cluster *cluster, const struct arguments *a
                          posters->ids[i]);
         }
     }
-    raftogram__v1__get_users_response__free_unpacked(found, NULL);
 }
 
 /* Rules that are not named stay: the service takes a policy as a whole. */
@@ -144,9 +130,9 @@ int policy_run(struct cluster *cluster, const struct arguments *arguments)
     if (arguments->operand_count == 3 && strcmp(arguments->operands[2], "none") == 0) {
         return set(cluster, arguments, NULL);
     }
-    Raftogram__V1__ListChannelsResponse *page = NULL;
+    SCOPED_PROTO Raftogram__V1__ListChannelsResponse *page = NULL;
     Raftogram__V1__ChannelPolicy policy = policy_of(NULL);
-    struct users posters = {0};
+    SCOPED(users) posters = {};
     /* Wrong usage is reported without a cluster. */
     int code = read_changes(arguments, &policy, &posters);
     code = code == 0 ? channel_find(cluster, arguments->operands[1], &page) : code;
@@ -162,7 +148,5 @@ int policy_run(struct cluster *cluster, const struct arguments *arguments)
     if (code == 0 && posters.count > 0) {
         warn_of_strangers(cluster, arguments, &posters);
     }
-    raftogram__v1__list_channels_response__free_unpacked(page, NULL);
-    buf_finish(&posters.text);
     return code;
 }

@@ -26,26 +26,16 @@ struct retention_view retention_view_of(const Raftogram__V1__RetentionPolicyResp
 int retention_get(struct cluster *cluster, struct answer *refusal,
                   Raftogram__V1__RetentionPolicyResponse **out)
 {
-    const Raftogram__V1__GetRetentionPolicyRequest request =
-        RAFTOGRAM__V1__GET_RETENTION_POLICY_REQUEST__INIT;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("GetRetentionPolicy"),
-        .may_be_forbidden = refusal != NULL,
-        .refusal = refusal,
-        .request = &request.base,
-        .response = &raftogram__v1__retention_policy_response__descriptor,
-    };
-    return cluster_call(cluster, &call, (ProtobufCMessage **)out);
+    return CLUSTER_CALL(cluster, CALL_READ, "GetRetentionPolicy", NULL, out,
+                        .may_be_forbidden = refusal != NULL, .refusal = refusal);
 }
 
 int retention_load(struct cluster *cluster, struct retention_view *out)
 {
     struct answer refusal;
-    Raftogram__V1__RetentionPolicyResponse *response = NULL;
+    SCOPED_PROTO Raftogram__V1__RetentionPolicyResponse *response = NULL;
     const int code = retention_get(cluster, &refusal, &response);
     *out = response != NULL ? retention_view_of(response) : (struct retention_view){0};
-    raftogram__v1__retention_policy_response__free_unpacked(response, NULL);
     return code;
 }
 

@@ -39,22 +39,15 @@ static int call_preview(struct cluster *cluster, const struct change *change,
                         Raftogram__V1__PreviewRetentionPolicyResponse **out)
 {
     const Raftogram__V1__SetRetentionPolicyRequest request = request_of(change);
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = ACCOUNTS_PATH("PreviewRetentionPolicy"),
-        .request = &request.base,
-        .response = &raftogram__v1__preview_retention_policy_response__descriptor,
-    };
-    return cluster_call(cluster, &call, (ProtobufCMessage **)out);
+    return CLUSTER_CALL(cluster, CALL_READ, "PreviewRetentionPolicy", &request.base, out);
 }
 
 static int load(struct cluster *cluster, struct retention_view *out)
 {
-    Raftogram__V1__RetentionPolicyResponse *response;
+    SCOPED_PROTO Raftogram__V1__RetentionPolicyResponse *response = NULL;
     const int code = retention_get(cluster, NULL, &response);
     if (code == 0) {
         *out = retention_view_of(response);
-        raftogram__v1__retention_policy_response__free_unpacked(response, NULL);
     }
     return code;
 }
@@ -67,7 +60,7 @@ static void print_table(const struct retention_view *view)
                    accounts_format_time(view->effective_unix_ms, time));
     const char *const headers[] = {"KIND", "KEEPS MESSAGES", from};
     const bool is_pending = view->effective_unix_ms != 0;
-    struct table table = {.headers = headers, .columns = is_pending ? 3 : 2};
+    SCOPED(table) table = {.headers = headers, .columns = is_pending ? 3 : 2};
     for (size_t kind = 0; kind < RETENTION_KIND_COUNT; kind++) {
         char age[AGE_TEXT_BYTES];
         table_add_text(&table, retention_kind_names[kind]);
@@ -77,7 +70,6 @@ static void print_table(const struct retention_view *view)
         }
     }
     table_print(&table);
-    table_finish(&table);
 }
 
 /* A limit of more than a day is rounded up to days. */
@@ -111,9 +103,8 @@ static void print_pause(int64_t until_ms, bool is_finalized)
     }
 }
 
-/* Frees the response. */
 static void print_policy(const struct arguments *arguments,
-                         Raftogram__V1__RetentionPolicyResponse *response)
+                         const Raftogram__V1__RetentionPolicyResponse *response)
 {
     const struct retention_view view = retention_view_of(response);
     if (arguments->is_json) {
@@ -123,21 +114,15 @@ static void print_policy(const struct arguments *arguments,
         print_pause(response->paused_until_unix_ms, view.erase_within_ms != 0);
         print_erasure(&view);
     }
-    raftogram__v1__retention_policy_response__free_unpacked(response, NULL);
 }
 
 static int save(struct cluster *cluster, const struct arguments *arguments,
                 const struct change *change)
 {
     const Raftogram__V1__SetRetentionPolicyRequest request = request_of(change);
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = ACCOUNTS_PATH("SetRetentionPolicy"),
-        .request = &request.base,
-        .response = &raftogram__v1__retention_policy_response__descriptor,
-    };
-    Raftogram__V1__RetentionPolicyResponse *response;
-    const int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__RetentionPolicyResponse *response = NULL;
+    const int code =
+        CLUSTER_CALL(cluster, CALL_ONCE, "SetRetentionPolicy", &request.base, &response);
     if (code == 0) {
         print_policy(arguments, response);
     }
@@ -148,7 +133,7 @@ static int save(struct cluster *cluster, const struct arguments *arguments,
 
 static int run_show(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__RetentionPolicyResponse *response;
+    SCOPED_PROTO Raftogram__V1__RetentionPolicyResponse *response = NULL;
     const int code = retention_get(cluster, NULL, &response);
     if (code == 0) {
         print_policy(arguments, response);
@@ -234,7 +219,7 @@ static int keep_pending_date(struct cluster *cluster, const struct retention_vie
                              struct change *change)
 {
     /* A policy that deletes nothing takes effect at once, so this reads the cluster's clock. */
-    Raftogram__V1__PreviewRetentionPolicyResponse *clock;
+    SCOPED_PROTO Raftogram__V1__PreviewRetentionPolicyResponse *clock = NULL;
     const int code = call_preview(cluster, &(struct change){0}, &clock);
     if (code != 0) {
         return code;
@@ -243,7 +228,6 @@ static int keep_pending_date(struct cluster *cluster, const struct retention_vie
     const int64_t least_ms =
         deletes_more(change->ages_ms, view->pending_ms) ? (int64_t)DELAY_MS_DEFAULT : DELAY_MS_NOW;
     change->delay_ms = MIN((uint64_t)MAX(left_ms, least_ms), DELAY_MS_MAX);
-    raftogram__v1__preview_retention_policy_response__free_unpacked(clock, NULL);
     return 0;
 }
 
@@ -292,7 +276,7 @@ static void explain(FILE *file, const struct retention_view *view, const struct 
 static int show_preview(struct cluster *cluster, const struct arguments *arguments,
                         const struct retention_view *view, const struct change *change)
 {
-    Raftogram__V1__PreviewRetentionPolicyResponse *preview;
+    SCOPED_PROTO Raftogram__V1__PreviewRetentionPolicyResponse *preview = NULL;
     const int code = call_preview(cluster, change, &preview);
     if (code != 0) {
         return code;
@@ -305,7 +289,6 @@ static int show_preview(struct cluster *cluster, const struct arguments *argumen
         explain(stdout, view, change, preview);
         puts("This was a dry run: nothing was changed.");
     }
-    raftogram__v1__preview_retention_policy_response__free_unpacked(preview, NULL);
     return 0;
 }
 
@@ -353,15 +336,7 @@ static const struct action actions[] = {
 
 static int run_retention(struct cluster *cluster, const struct arguments *arguments)
 {
-    const struct action *action =
-        action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
-    if (action == NULL) {
-        complain("retention is followed by show, set or cancel, not by \"%s\"; see raftogramctl "
-                 "retention -h",
-                 arguments->operands[0]);
-        return EXIT_USAGE;
-    }
-    return action_run(action, cluster, arguments);
+    return action_dispatch(actions, sizeof(actions) / sizeof(actions[0]), cluster, arguments);
 }
 
 const struct verb verb_retention = {

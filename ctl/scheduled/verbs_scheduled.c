@@ -12,13 +12,13 @@
 #include "cli/output.h"
 #include "cli/text.h"
 #include "client/input.h"
+#include "client/pager.h"
 #include "files/attachments.h"
 #include "verbs.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define SERVICE "/raftogram.v1.Messenger/"
 #define ID_RANDOM_BYTES 16
 #define WHEN_HELP                                                                           \
     "  WHEN        a duration from now (90m, 3d, 2w), or a time (2027-03-01T09:00+01:00)\n" \
@@ -70,7 +70,7 @@ static int submit(struct cluster *cluster, const struct arguments *arguments, co
                   Raftogram__V1__SendMessageRequest message)
 {
     Raftogram__V1__ScheduleMessageRequest request = RAFTOGRAM__V1__SCHEDULE_MESSAGE_REQUEST__INIT;
-    Raftogram__V1__ScheduleMessageResponse *response;
+    SCOPED_PROTO Raftogram__V1__ScheduleMessageResponse *response = NULL;
     uint8_t random[ID_RANDOM_BYTES];
     char id[2 * ID_RANDOM_BYTES + 1];
     random_bytes(random, sizeof(random));
@@ -81,23 +81,20 @@ static int submit(struct cluster *cluster, const struct arguments *arguments, co
     (void)parse_time(when, &request.send_unix_ms); /* a duration counts from after the uploads */
     const struct cluster_call call = {
         .kind = message.client_message_id[0] == '\0' ? CALL_ONCE : CALL_REPEATABLE,
-        .path = SERVICE "ScheduleMessage",
+        .method = "ScheduleMessage",
         .what = request.is_reminder ? NULL : "channel",
         .name = message.channel_id,
         .request = &request.base,
-        .response = &raftogram__v1__schedule_message_response__descriptor,
     };
-    const int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    const int code = cluster_call(cluster, &call, &response);
     if (code == EXIT_UNAVAILABLE && call.kind == CALL_REPEATABLE) {
         complain("to try again without doubling it: -id %s", message.client_message_id);
     }
     if (code != 0) {
         return code;
     }
-    struct table table = {.headers = headers, .columns = COLUMNS};
+    SCOPED(table) table = {.headers = headers, .columns = COLUMNS};
     print(arguments, &table, &response->scheduled, response->scheduled != NULL);
-    table_finish(&table);
-    raftogram__v1__schedule_message_response__free_unpacked(response, NULL);
     return EXIT_DONE;
 }
 
@@ -112,7 +109,7 @@ static int schedule(struct cluster *cluster, const struct arguments *arguments,
         return EXIT_USAGE;
     }
     Raftogram__V1__SendMessageRequest message = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
-    struct attachments attachments = {0};
+    SCOPED(attachments) attachments = {};
     SCOPED(buf) input = {};
     const bool is_from_stdin = strcmp(text, "-") == 0;
     int code = is_from_stdin ? input_read(cluster, &input, "a message") : 0;
@@ -121,18 +118,15 @@ static int schedule(struct cluster *cluster, const struct arguments *arguments,
     thread_set_reply(arguments, &message);
     if (code == 0 && message.payload.len == 0 && arguments->file_count == 0) {
         complain("the text is empty: nothing was scheduled");
-        code = EXIT_USAGE;
+        return EXIT_USAGE;
     }
-    if (code == 0) {
-        code = attachments_upload(cluster, arguments, &attachments);
+    code = code != 0 ? code : attachments_upload(cluster, arguments, &attachments);
+    if (code != 0) {
+        return code;
     }
-    if (code == 0) {
-        message.n_file_ids = attachments.count;
-        message.file_ids = attachments.ids;
-        code = submit(cluster, arguments, when, message);
-    }
-    attachments_finish(&attachments);
-    return code;
+    message.n_file_ids = attachments.count;
+    message.file_ids = attachments.ids;
+    return submit(cluster, arguments, when, message);
 }
 
 static int run_schedule(struct cluster *cluster, const struct arguments *arguments)
@@ -197,55 +191,29 @@ const struct verb verb_remind = {
 static int run_list(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__ListScheduledRequest request = RAFTOGRAM__V1__LIST_SCHEDULED_REQUEST__INIT;
-    Raftogram__V1__ListScheduledResponse *page;
-    char after[CLUSTER_ID_BYTES_MAX + 1] = "";
-    request.after_scheduled_id = after;
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = SERVICE "ListScheduled",
-        .request = &request.base,
-        .response = &raftogram__v1__list_scheduled_response__descriptor,
+    SCOPED(pager) pager = {
+        .cluster = cluster,
+        .call = {.method = "ListScheduled", .request = &request.base},
+        .has_default_page_size = true,
     };
-    struct table table = {.headers = headers, .columns = COLUMNS};
-    int code = 0;
-    for (bool has_more = true; has_more;) {
-        code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
-        if (code != 0) {
-            break;
-        }
+    SCOPED(table) table = {.headers = headers, .columns = COLUMNS};
+    while (pager_next(&pager)) {
+        const Raftogram__V1__ListScheduledResponse *page = pager.page;
         print(arguments, &table, page->scheduled, page->n_scheduled);
-        has_more = page->has_more && page->n_scheduled > 0;
-        if (has_more) {
-            (void)snprintf(after, sizeof(after), "%s",
-                           page->scheduled[page->n_scheduled - 1]->scheduled_id);
-        }
-        raftogram__v1__list_scheduled_response__free_unpacked(page, NULL);
     }
-    table_finish(&table);
-    return code;
+    return pager.code;
 }
 
 static int run_cancel(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__CancelScheduledRequest request = RAFTOGRAM__V1__CANCEL_SCHEDULED_REQUEST__INIT;
-    ProtobufCMessage *response;
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
     request.scheduled_id = arguments->operands[1];
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = SERVICE "CancelScheduled",
-        .request = &request.base,
-        .response = &raftogram__v1__cancel_scheduled_response__descriptor,
-    };
-    const int code = cluster_call(cluster, &call, &response);
+    const int code = CLUSTER_CALL(cluster, CALL_ONCE, "CancelScheduled", &request.base, &response);
     if (code != 0) {
         return code;
     }
-    if (arguments->is_json) {
-        output_json(response, NULL);
-    } else {
-        accounts_say(stdout, "%s is cancelled", request.scheduled_id);
-    }
-    protobuf_c_message_free_unpacked(response, NULL);
+    accounts_report(arguments, response, "%s is cancelled", request.scheduled_id);
     return EXIT_DONE;
 }
 
@@ -256,15 +224,7 @@ static const struct action actions[] = {
 
 static int run_scheduled(struct cluster *cluster, const struct arguments *arguments)
 {
-    const struct action *action =
-        action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
-    if (action == NULL) {
-        complain("scheduled is followed by list or cancel, not by \"%s\"; see raftogramctl "
-                 "scheduled -h",
-                 arguments->operands[0]);
-        return EXIT_USAGE;
-    }
-    return action_run(action, cluster, arguments);
+    return action_dispatch(actions, sizeof(actions) / sizeof(actions[0]), cluster, arguments);
 }
 
 const struct verb verb_scheduled = {

@@ -2,115 +2,52 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/output.h"
+#include "client/pager.h"
 #include "messages/message_output.h"
 #include "verbs.h"
-#include "json/json.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #define LIMIT_DEFAULT 20
-#define PAGE_HITS_MAX 1000
 /* A node waits up to 2 s for its index before it searches. */
 #define ATTEMPT_MS_MIN 3500
 
-struct results {
-    bool is_json;
-    struct table table;
-    size_t pages;
-    uint64_t hits;
-    bool is_partial;
-    struct buf page_token; /* of the next page */
-};
-
-static void print_rows(struct results *results, const Raftogram__V1__SearchMessagesResponse *page)
+static void add_row(struct table *table, const void *item)
 {
-    for (size_t i = 0; i < page->n_hits; i++) {
-        const Raftogram__V1__SearchHit *hit = page->hits[i];
-        if (hit->message != NULL) {
-            table_add_text(&results->table, hit->channel_id);
-            bool is_edited = hit->editor_case == RAFTOGRAM__V1__SEARCH_HIT__EDITOR_EDITOR_ID;
-            message_add_cells(&results->table, hit->message, bytes_of_text(hit->text),
-                              is_edited ? hit->editor_id : NULL);
-        }
-    }
-    if (page->n_hits > 0) {
-        table_print(&results->table);
+    const Raftogram__V1__SearchHit *hit = item;
+    if (hit->message != NULL) {
+        table_add_text(table, hit->channel_id);
+        bool is_edited = hit->editor_case == RAFTOGRAM__V1__SEARCH_HIT__EDITOR_EDITOR_ID;
+        message_add_cells(table, hit->message, bytes_of_text(hit->text),
+                          is_edited ? hit->editor_id : NULL);
     }
 }
 
-/* All pages together are one SearchMessagesResponse. */
-static void print_elements(const struct results *results,
-                           const Raftogram__V1__SearchMessagesResponse *page)
+static int print_hits(struct pager *pager)
 {
-    SCOPED(buf) text = {};
-    buf_append_text(&text, results->pages == 0 ? "{\"hits\":[" : "");
-    for (size_t i = 0; i < page->n_hits; i++) {
-        buf_append_text(&text, results->hits + i > 0 ? "," : "");
-        json_encode(&page->hits[i]->base, JSON_NAMES_CAMEL, &text);
+    bool is_partial = false;
+    while (pager_next(pager)) {
+        const Raftogram__V1__SearchMessagesResponse *page = pager->page;
+        is_partial = is_partial || page->is_partial;
+        pager_print_page(pager);
     }
-    output_json_text(buf_text(&text));
-}
-
-static void print_end(struct results *results)
-{
-    if (results->is_json) {
-        SCOPED(buf) text = {};
-        buf_append_text(&text, "],\"nextPageToken\":");
-        json_append_string(&text, buf_bytes(&results->page_token));
-        buf_printf(&text, ",\"isPartial\":%s}\n", results->is_partial ? "true" : "false");
-        output_json_text(buf_text(&text));
-        return;
+    const int code =
+        pager_print_end(pager, is_partial ? ",\"isPartial\":true" : ",\"isPartial\":false");
+    if (code != 0 || pager->is_json) {
+        return code;
     }
     (void)fflush(stdout);
-    if (results->page_token.size > 0) {
-        complain("there may be more: -page %s, or -all", buf_text(&results->page_token));
-    } else if (results->hits == 0) {
+    if (pager->has_more) {
+        complain("there may be more: -page %s, or -all", pager->cursor);
+    } else if (pager->count == 0) {
         complain("no messages found");
     }
-    if (results->is_partial) {
+    if (is_partial) {
         complain(
             "the results may be partial: the node's index is behind, or the search hit its limit "
             "of work; try again later, or narrow it with -channel or -since");
     }
-}
-
-static int call_search(struct cluster *cluster, const Raftogram__V1__SearchMessagesRequest *request,
-                       Raftogram__V1__SearchMessagesResponse **out)
-{
-    const struct cluster_call call = {
-        .kind = CALL_READ,
-        .path = "/raftogram.v1.Messenger/SearchMessages",
-        .what = request->channel_id[0] == '\0' ? NULL : "channel",
-        .name = request->channel_id,
-        .attempt_ms_min = ATTEMPT_MS_MIN,
-        .request = &request->base,
-        .response = &raftogram__v1__search_messages_response__descriptor,
-    };
-    return cluster_call(cluster, &call, (ProtobufCMessage **)out);
-}
-
-static int search_page(struct cluster *cluster, Raftogram__V1__SearchMessagesRequest *request,
-                       struct results *results)
-{
-    Raftogram__V1__SearchMessagesResponse *page;
-    request->page_token = field_of_text(buf_text(&results->page_token));
-    int code = call_search(cluster, request, &page);
-    if (code != 0) {
-        return code;
-    }
-    if (results->is_json) {
-        print_elements(results, page);
-    } else {
-        print_rows(results, page);
-    }
-    results->pages++;
-    results->hits += page->n_hits;
-    results->is_partial = results->is_partial || page->is_partial;
-    buf_reset(&results->page_token);
-    buf_append_text(&results->page_token, page->next_page_token);
-    raftogram__v1__search_messages_response__free_unpacked(page, NULL);
-    return 0;
+    return EXIT_DONE;
 }
 
 /* An operand with spaces does not become a phrase, so that "$query" means what it does elsewhere.
@@ -136,7 +73,6 @@ static void set_times(const struct arguments *arguments,
 
 static int run_search(struct cluster *cluster, const struct arguments *arguments)
 {
-    static const char *const headers[] = {"CHANNEL", "SEQUENCE", "TIME", "AUTHOR", "MESSAGE"};
     if ((arguments->options & OPTION(SINCE)) != 0 && (arguments->options & OPTION(BEFORE)) != 0 &&
         arguments->since_unix_ms >= arguments->before_unix_ms) {
         complain("-since must be earlier than -before; for one day, give the next one in -before");
@@ -162,23 +98,21 @@ static int run_search(struct cluster *cluster, const struct arguments *arguments
     request.has_link = has_link;
     request.file_type = field_of_text(arguments->file_type);
     set_times(arguments, &request);
-    struct results results = {.is_json = arguments->is_json,
-                              .table = {.headers = headers, .columns = 5}};
-    buf_append_text(&results.page_token, field_of_text(arguments->page));
-    uint64_t limit = arguments->limit != 0 ? arguments->limit : LIMIT_DEFAULT;
-    limit = arguments->is_all ? UINT64_MAX : limit;
-    int code;
-    do {
-        uint64_t left = limit - results.hits;
-        request.limit = left < PAGE_HITS_MAX ? (uint32_t)left : PAGE_HITS_MAX;
-        code = search_page(cluster, &request, &results);
-    } while (code == 0 && results.page_token.size > 0 && results.hits < limit);
-    if (code == 0) {
-        print_end(&results);
-    }
-    table_finish(&results.table);
-    buf_finish(&results.page_token);
-    return code;
+    request.page_token = field_of_text(arguments->page);
+    SCOPED(pager) pager = {
+        .cluster = cluster,
+        .call = {.method = "SearchMessages",
+                 .request = &request.base,
+                 .what = request.channel_id[0] == '\0' ? NULL : "channel",
+                 .name = request.channel_id,
+                 .attempt_ms_min = ATTEMPT_MS_MIN},
+        .limit = pager_limit(arguments, LIMIT_DEFAULT),
+        .is_json = arguments->is_json,
+        .omits_empty_table = true,
+        .table = TABLE("CHANNEL", "SEQUENCE", "TIME", "AUTHOR", "MESSAGE"),
+        .add_row = add_row,
+    };
+    return print_hits(&pager);
 }
 
 const struct verb verb_search = {

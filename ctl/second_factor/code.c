@@ -9,7 +9,7 @@
 #include <string.h>
 
 int second_factor_call(struct cluster *cluster, const struct arguments *arguments,
-                       const struct cluster_call *call, char **field, ProtobufCMessage **out)
+                       const struct cluster_call *call, char **field, void *out)
 {
     CHECK(call->kind == CALL_ONCE);
     struct cluster_call first = *call;
@@ -19,7 +19,7 @@ int second_factor_call(struct cluster *cluster, const struct arguments *argument
     if (code != 0 && strcmp(cluster_last_error(cluster)->reason, "SECOND_FACTOR_REQUIRED") == 0) {
         complain("if the account has a second factor, give its code with -code CODE");
     }
-    if (code != 0 || *out != NULL) {
+    if (code != 0 || *(void **)out != NULL) {
         return code;
     }
     SCOPED(buf) typed = {};

@@ -4,12 +4,11 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/prompt.h"
+#include "client/pager.h"
 #include "second_factor/code.h"
 #include "verbs.h"
 
 #include <string.h>
-
-enum { PAGE_USERS = 1000, USER_ID_BYTES_MAX = 32 };
 
 /* ---- who has one ---- */
 
@@ -27,7 +26,7 @@ static void add_user(struct table *table, const Raftogram__V1__User *user)
 
 static int run_show(struct cluster *cluster, const struct arguments *arguments)
 {
-    Raftogram__V1__UserResponse *response;
+    SCOPED_PROTO Raftogram__V1__UserResponse *response = NULL;
     int code = accounts_ask_who(cluster, &response);
     if (code != 0) {
         return code;
@@ -35,12 +34,10 @@ static int run_show(struct cluster *cluster, const struct arguments *arguments)
     if (arguments->is_json) {
         output_json(&response->base, NULL);
     } else if (response->user != NULL) {
-        struct table table = {.headers = headers, .columns = 3};
+        SCOPED(table) table = {.headers = headers, .columns = 3};
         add_user(&table, response->user);
         table_print(&table);
-        table_finish(&table);
     }
-    protobuf_c_message_free_unpacked(&response->base, NULL);
     return EXIT_DONE;
 }
 
@@ -50,51 +47,33 @@ static int check_admin(struct cluster *cluster)
     Raftogram__V1__ListUsersRequest request = RAFTOGRAM__V1__LIST_USERS_REQUEST__INIT;
     request.filter = RAFTOGRAM__V1__LIST_USERS_REQUEST__FILTER__DISABLED;
     request.limit = 1;
-    const struct cluster_call call = {.kind = CALL_READ,
-                                      .path = ACCOUNTS_PATH("ListUsers"),
-                                      .request = &request.base,
-                                      .response = &raftogram__v1__list_users_response__descriptor};
-    ProtobufCMessage *response = NULL;
-    int code = cluster_call(cluster, &call, &response);
-    protobuf_c_message_free_unpacked(response, NULL);
-    return code;
+    return CLUSTER_CALL(cluster, CALL_READ, "ListUsers", &request.base, NULL);
 }
 
 static int run_list(struct cluster *cluster, const struct arguments *arguments)
 {
-    char after[USER_ID_BYTES_MAX + 1] = "";
-    Raftogram__V1__ListUsersRequest request = RAFTOGRAM__V1__LIST_USERS_REQUEST__INIT;
-    request.after_user_id = after;
-    request.limit = PAGE_USERS;
-    const struct cluster_call call = {.kind = CALL_READ,
-                                      .path = ACCOUNTS_PATH("ListUsers"),
-                                      .request = &request.base,
-                                      .response = &raftogram__v1__list_users_response__descriptor};
-    struct table table = {.headers = headers, .columns = 3};
-    int code = check_admin(cluster);
-    for (bool has_more = true; code == 0 && has_more;) {
-        Raftogram__V1__ListUsersResponse *page;
-        code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
-        if (code != 0) {
-            break;
-        }
-        for (size_t i = 0; i < page->n_users; i++) {
-            const Raftogram__V1__User *user = page->users[i];
-            if (!user->is_bot && !user->is_erased && arguments->is_json) {
-                output_json(&user->base, NULL);
-            } else if (!user->is_bot && !user->is_erased) {
-                add_user(&table, user);
-            }
-            (void)snprintf(after, sizeof(after), "%s", user->user_id);
-        }
-        has_more = page->has_more && page->n_users > 0;
-        protobuf_c_message_free_unpacked(&page->base, NULL);
+    const int code = check_admin(cluster);
+    if (code != 0) {
+        return code;
     }
-    if (code == 0 && !arguments->is_json) {
+    Raftogram__V1__ListUsersRequest request = RAFTOGRAM__V1__LIST_USERS_REQUEST__INIT;
+    SCOPED(pager) pager = {.cluster = cluster,
+                           .call = {.method = "ListUsers", .request = &request.base}};
+    SCOPED(table) table = {.headers = headers, .columns = 3};
+    for (const Raftogram__V1__User *user; (user = pager_next_item(&pager)) != NULL;) {
+        if (user->is_bot || user->is_erased) {
+            continue;
+        }
+        if (arguments->is_json) {
+            output_json(&user->base, NULL);
+        } else {
+            add_user(&table, user);
+        }
+    }
+    if (pager.code == 0 && !arguments->is_json) {
         table_print(&table);
     }
-    table_finish(&table);
-    return code;
+    return pager.code;
 }
 
 /* ---- setting one up ---- */
@@ -103,14 +82,8 @@ static int confirm(struct cluster *cluster, const char *typed, bool is_json)
 {
     Raftogram__V1__ConfirmTotpRequest request = RAFTOGRAM__V1__CONFIRM_TOTP_REQUEST__INIT;
     request.code = field_of_text(typed);
-    const struct cluster_call call = {
-        .kind = CALL_ONCE,
-        .path = ACCOUNTS_PATH("ConfirmTotp"),
-        .request = &request.base,
-        .response = &raftogram__v1__confirm_totp_response__descriptor,
-    };
-    Raftogram__V1__ConfirmTotpResponse *response;
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__ConfirmTotpResponse *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_ONCE, "ConfirmTotp", &request.base, &response);
     if (code == EXIT_UNAVAILABLE) {
         complain("it may be on already; to get your recovery codes, run raftogramctl totp confirm "
                  "CODE with the app's next code");
@@ -131,7 +104,6 @@ static int confirm(struct cluster *cluster, const char *typed, bool is_json)
             accounts_say(stdout, "%s", response->recovery_codes[i]);
         }
     }
-    protobuf_c_message_free_unpacked(&response->base, NULL);
     return EXIT_DONE;
 }
 
@@ -155,12 +127,8 @@ static int begin(struct cluster *cluster, const char *password, bool is_json)
 {
     Raftogram__V1__BeginTotpRequest request = RAFTOGRAM__V1__BEGIN_TOTP_REQUEST__INIT;
     request.password = field_of_text(password);
-    const struct cluster_call call = {.kind = CALL_ONCE,
-                                      .path = ACCOUNTS_PATH("BeginTotp"),
-                                      .request = &request.base,
-                                      .response = &raftogram__v1__begin_totp_response__descriptor};
-    Raftogram__V1__BeginTotpResponse *response;
-    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    SCOPED_PROTO Raftogram__V1__BeginTotpResponse *response = NULL;
+    int code = CLUSTER_CALL(cluster, CALL_ONCE, "BeginTotp", &request.base, &response);
     if (code != 0) {
         return code;
     }
@@ -172,13 +140,12 @@ static int begin(struct cluster *cluster, const char *password, bool is_json)
         accounts_say(stdout, "%s", response->uri);
     }
     (void)fflush(stdout);
-    protobuf_c_message_free_unpacked(&response->base, NULL);
     return EXIT_DONE;
 }
 
 static int run_setup(struct cluster *cluster, const struct arguments *arguments)
 {
-    struct password password;
+    SCOPED(password) password = {};
     SCOPED(buf) typed = {};
     int code = read_password(arguments, &password);
     code = code == 0 ? begin(cluster, buf_text(&password.text), arguments->is_json) : code;
@@ -188,7 +155,6 @@ static int run_setup(struct cluster *cluster, const struct arguments *arguments)
     } else if (code == 0 && !arguments->is_json) {
         accounts_say(stderr, "Then, within an hour: raftogramctl totp confirm CODE");
     }
-    buf_finish(&password.text);
     return code;
 }
 
@@ -198,12 +164,10 @@ static int run_remove(struct cluster *cluster, const struct arguments *arguments
 {
     Raftogram__V1__RemoveTotpRequest request = RAFTOGRAM__V1__REMOVE_TOTP_REQUEST__INIT;
     const bool is_own = arguments->operand_count == 1;
-    const struct cluster_call call = {.kind = CALL_ONCE,
-                                      .path = ACCOUNTS_PATH("RemoveTotp"),
-                                      .request = &request.base,
-                                      .response = &raftogram__v1__remove_totp_response__descriptor};
-    struct password password = {0};
-    ProtobufCMessage *response = NULL;
+    const struct cluster_call call = {
+        .kind = CALL_ONCE, .method = "RemoveTotp", .request = &request.base};
+    SCOPED(password) password = {};
+    SCOPED_PROTO ProtobufCMessage *response = NULL;
     int code = 0;
     if (is_own) {
         code = read_password(arguments, &password);
@@ -223,8 +187,6 @@ static int run_remove(struct cluster *cluster, const struct arguments *arguments
     } else if (code == 0) {
         puts("Removed the second factor and its recovery codes.");
     }
-    protobuf_c_message_free_unpacked(response, NULL);
-    buf_finish(&password.text);
     return code;
 }
 
