@@ -20,25 +20,23 @@ enum { HASH_PASSES = 2, HASH_LANES = 1, SALT_BYTES = 16, HASH_BYTES = 32, SECRET
 static int load_setup_code(struct auth_account_rules *accounts, const char *path,
                            const struct auth_error *error)
 {
-    SCOPED(buf) text = {};
+    SCOPED_SECRET text = {};
     int rc = secret_file_read(path, AUTH_SETUP_CODE_BYTES_MAX, &text, error->text, error->size);
+    if (rc != 0) {
+        return rc;
+    }
     struct bytes code = text_trim(buf_bytes(&text));
-    if (rc == 0 && (code.size < AUTH_SETUP_CODE_BYTES_MIN || !bytes_is_utf8(code) ||
-                    memchr(code.data, '\n', code.size) != NULL)) {
+    if (code.size < AUTH_SETUP_CODE_BYTES_MIN || !bytes_is_utf8(code) ||
+        memchr(code.data, '\n', code.size) != NULL) {
         (void)snprintf(error->text, error->size,
                        "%s: auth.accounts.setup_code_file must be one line of at least %d "
                        "characters; create one with: openssl rand -hex 16",
                        path, AUTH_SETUP_CODE_BYTES_MIN);
-        rc = ERR_INVALID;
+        return ERR_INVALID;
     }
-    if (rc == 0) {
-        auth_digest(code, accounts->setup_code);
-        accounts->has_setup_code = true;
-    }
-    if (text.size > 0) {
-        explicit_bzero(text.data, text.size);
-    }
-    return rc;
+    auth_digest(code, accounts->setup_code);
+    accounts->has_setup_code = true;
+    return 0;
 }
 
 int auth_load_accounts(struct auth_rules *rules, const struct auth_settings *settings,
@@ -144,20 +142,19 @@ void auth_digest(struct bytes text, uint8_t out[AUTH_DIGEST_BYTES])
 int auth_create_secret(const char *prefix, struct auth_secret *out)
 {
     uint8_t secret[SECRET_BYTES];
-    SCOPED(buf) text = {};
+    SCOPED_SECRET text = {};
     random_bytes(secret, sizeof(secret));
     buf_append_text(&text, prefix);
     base64_append(&text, (struct bytes){secret, sizeof(secret)}, BASE64_URL);
-    int rc = buf_failed(&text) ? ERR_NOMEM : 0;
-    if (rc == 0) {
-        CHECK(text.size < sizeof(out->text));
-        memcpy(out->text, text.data, text.size);
-        out->text[text.size] = '\0';
-        auth_digest(buf_bytes(&text), out->digest);
-        explicit_bzero(text.data, text.size);
-    }
     explicit_bzero(secret, sizeof(secret));
-    return rc;
+    if (buf_failed(&text)) {
+        return ERR_NOMEM;
+    }
+    CHECK(text.size < sizeof(out->text));
+    memcpy(out->text, text.data, text.size);
+    out->text[text.size] = '\0';
+    auth_digest(buf_bytes(&text), out->digest);
+    return 0;
 }
 
 bool auth_is_account_token(struct bytes token)

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/list.h"
+#include "base/memory.h"
 #include "base/thread.h"
 #include "base/utc.h"
 #include "base/write.h"
@@ -28,7 +29,6 @@ struct audit_line {
 };
 
 struct audit {
-    char *node_id;
     atomic_uint_fast64_t dropped;
     pthread_t thread;
     pthread_mutex_t lock; /* all below */
@@ -43,6 +43,7 @@ struct audit {
     int fd;
     int next_fd; /* of audit_switch(); -1: none */
     bool is_stopping;
+    char node_id[];
 };
 
 /* ---- the file ---- */
@@ -108,7 +109,7 @@ static struct bytes bytes_of(const char *text)
 static struct audit_line *make_line(const struct audit *audit, const struct audit_event *event)
 {
     const struct utc_text time = utc_format(event->time_ms, UTC_MILLISECONDS);
-    json_t *json = json_pack(
+    json_auto_t *json = json_pack(
         "{ss ss so so so so so}", "time", time.text, "node", audit->node_id, "subject",
         text_value(bytes_of(event->subject)), "address", text_value(bytes_of(event->address)),
         "method", text_value(bytes_of(event->method)), "target", text_value(event->target),
@@ -122,7 +123,6 @@ static struct audit_line *make_line(const struct audit *audit, const struct audi
         line->size = json_dumpb(json, line->text, size, JSON_COMPACT | JSON_ENSURE_ASCII) + 1;
         line->text[line->size - 1] = '\n';
     }
-    json_decref(json);
     return line;
 }
 
@@ -249,37 +249,30 @@ static void *run(void *context)
     return NULL;
 }
 
+static void release(struct audit *audit)
+{
+    close(audit->fd);
+    pthread_mutex_destroy(&audit->lock);
+    pthread_cond_destroy(&audit->changed);
+    free(audit);
+}
+
 int audit_create(const char *node_id, int fd, struct audit **out)
 {
-    int rc = ERR_NOMEM;
-    struct audit *audit = calloc(1, sizeof(*audit));
-    if (audit == NULL) {
-        goto close_file;
-    }
+    struct audit *audit = memory_new(sizeof(*audit) + strlen(node_id) + 1);
+    memcpy(audit->node_id, node_id, strlen(node_id) + 1);
     audit->fd = fd;
     audit->next_fd = -1;
     list_init(&audit->lines);
-    audit->node_id = strdup(node_id);
-    if (audit->node_id == NULL) {
-        goto free_memory;
-    }
     pthread_mutex_init(&audit->lock, NULL);
     pthread_cond_init(&audit->changed, NULL);
-    rc = thread_start_masked(&audit->thread, "audit", run, audit);
+    int rc = thread_start_masked(&audit->thread, "audit", run, audit);
     if (rc != 0) {
-        goto finish_locks;
+        release(audit);
+        return rc;
     }
     *out = audit;
     return 0;
-finish_locks:
-    pthread_mutex_destroy(&audit->lock);
-    pthread_cond_destroy(&audit->changed);
-free_memory:
-    free(audit->node_id);
-    free(audit);
-close_file:
-    close(fd);
-    return rc;
 }
 
 void audit_switch(struct audit *audit, int fd)
@@ -307,9 +300,5 @@ void audit_destroy(struct audit *audit)
     if (audit->next_fd >= 0) {
         close(audit->next_fd);
     }
-    close(audit->fd);
-    pthread_mutex_destroy(&audit->lock);
-    pthread_cond_destroy(&audit->changed);
-    free(audit->node_id);
-    free(audit);
+    release(audit);
 }

@@ -99,37 +99,6 @@ bool auth_has_changed(struct auth *auth)
 
 /* ---- rules ---- */
 
-static void free_rules(struct auth_rule *rules, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        free(rules[i].prefix);
-    }
-    free(rules);
-}
-
-static void free_owned(struct auth_rules *rules)
-{
-    for (size_t i = 0; i < rules->role_count; i++) {
-        free_rules(rules->roles[i].channels, rules->roles[i].channel_count);
-        free_rules(rules->roles[i].kv, rules->roles[i].kv_count);
-    }
-    for (size_t i = 0; i < rules->role_map_count; i++) {
-        free(rules->role_map[i].name);
-    }
-    for (size_t i = 0; i < rules->user_count; i++) {
-        free(rules->users[i].name);
-    }
-    for (size_t i = 0; i < rules->certificate_count; i++) {
-        free(rules->certificates[i].name);
-    }
-    free(rules->roles);
-    free(rules->role_map);
-    free(rules->users);
-    free(rules->certificates);
-    free(rules->keys_dir);
-    free(rules->users_file);
-}
-
 static void destroy_rules(struct auth_rules *rules)
 {
     auth_cache_finish(&rules->tokens);
@@ -137,43 +106,28 @@ static void destroy_rules(struct auth_rules *rules)
     for (size_t i = 0; i < AUTH_KEY_SET_COUNT; i++) {
         key_set_drop(rules->key_sets[i]);
     }
-    if (rules->owner != NULL) {
-        auth_release(rules->owner);
-    } else {
-        free_owned(rules);
-    }
+    auth_release(rules->owner);
+    arena_finish(&rules->memory);
     OPENSSL_cleanse(rules->secret, sizeof(rules->secret));
     free(rules);
 }
 
-static int create_rules(struct auth_rules **out)
+static struct auth_rules *create_rules(void)
 {
     struct auth_rules *rules = NEW(struct auth_rules);
-    if (auth_cache_init(&rules->tokens, AUTH_TOKENS_CACHED_MAX) != 0) {
-        goto free_memory;
-    }
-    if (auth_cache_init(&rules->logins, AUTH_USERS_CACHED_MAX) != 0) {
-        goto finish_tokens;
-    }
+    auth_cache_init(&rules->tokens, AUTH_TOKENS_CACHED_MAX);
+    auth_cache_init(&rules->logins, AUTH_USERS_CACHED_MAX);
     atomic_init(&rules->references, 1);
-    *out = rules;
-    return 0;
-finish_tokens:
-    auth_cache_finish(&rules->tokens);
-free_memory:
-    free(rules);
-    return ERR_NOMEM;
+    return rules;
 }
 
 static int fill_rules(struct auth_rules *rules, const struct auth_settings *settings,
                       const struct auth_error *error)
 {
     rules->is_required = settings->mode != AUTH_MODE_OFF;
-    rules->keys_dir = strdup(settings->jwt.keys_dir);
-    rules->users_file = strdup(settings->users_file);
-    if (rules->keys_dir == NULL || rules->users_file == NULL) {
-        return ERR_NOMEM;
-    }
+    static_assert(AUTH_PATH_BYTES_MAX < ARENA_SMALL_BYTES_MAX, "copying a path cannot fail");
+    rules->keys_dir = arena_text(&rules->memory, bytes_of_text(settings->jwt.keys_dir));
+    rules->users_file = arena_text(&rules->memory, bytes_of_text(settings->users_file));
     random_bytes(rules->secret, sizeof(rules->secret));
     auth_configure_jwt(rules, settings);
     if (!rules->is_required) {
@@ -202,13 +156,9 @@ static int fill_rules(struct auth_rules *rules, const struct auth_settings *sett
 static int load(const struct auth_settings *settings, struct auth_rules **out,
                 const struct auth_error *error)
 {
-    struct auth_rules *rules = NULL;
+    struct auth_rules *rules = create_rules();
     snprintf(error->text, error->size, "auth: out of memory");
-    int rc = create_rules(&rules);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = fill_rules(rules, settings, error);
+    int rc = fill_rules(rules, settings, error);
     if (rc != 0) {
         destroy_rules(rules);
         return rc;
@@ -223,17 +173,9 @@ static int load(const struct auth_settings *settings, struct auth_rules **out,
 int auth_open(const struct auth_settings *settings, struct auth **out, char *error,
               size_t error_size)
 {
-    struct auth *auth = calloc(1, sizeof(*auth));
-    snprintf(error, error_size, "auth: out of memory");
-    if (auth == NULL) {
-        return ERR_NOMEM;
-    }
-    int rc = pthread_mutex_init(&auth->lock, NULL) == 0 ? 0 : ERR_NOMEM;
-    if (rc != 0) {
-        free(auth);
-        return rc;
-    }
-    rc = auth_reload(auth, settings, error, error_size);
+    struct auth *auth = NEW(struct auth);
+    pthread_mutex_init(&auth->lock, NULL);
+    int rc = auth_reload(auth, settings, error, error_size);
     if (rc != 0) {
         auth_close(auth);
         return rc;
@@ -303,12 +245,7 @@ int auth_set_fetched_keys(struct auth *auth, enum auth_key_source source, const 
     if (rc != 0) {
         return rc;
     }
-    struct auth_rules *unused = NULL;
-    if (create_rules(&unused) != 0) {
-        key_set_drop(keys);
-        snprintf(error, error_size, "out of memory");
-        return ERR_NOMEM;
-    }
+    struct auth_rules *unused = create_rules();
     pthread_mutex_lock(&auth->lock);
     struct auth_rules *current = auth->rules;
     if (origin[0] == '\0' || strcmp(origin, current->origins[source]) != 0) {

@@ -8,6 +8,7 @@
 #include "auth/key_set.h"
 #include "auth/provider.h"
 #include "auth/token.h"
+#include "base/arena.h"
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/text.h"
@@ -21,7 +22,7 @@ enum { AUTH_KEYS_DIR = AUTH_KEY_SOURCE_COUNT, AUTH_KEYS_FILE, AUTH_KEY_SET_COUNT
 
 struct auth_user {
     char *name;
-    char *hash; /* behind the name, in the same memory */
+    char *hash;
     uint64_t role_bits;
     uint8_t credential[AUTH_DIGEST_BYTES];
 };
@@ -54,6 +55,7 @@ struct auth_rules {
     struct auth_cache tokens;
     struct auth_cache logins;
     struct key_set *key_sets[AUTH_KEY_SET_COUNT]; /* references; NULL: none */
+    struct arena memory;                          /* of the arrays and texts below */
     /* New fetched keys make rules that copy all fields below, and keep a reference to the rules
      * that own their memory. NULL: these do. */
     struct auth_rules *owner;
@@ -90,7 +92,7 @@ struct auth_error {
 
 /* ---- rules.c: the roles ---- */
 
-/* Errors: ERR_INVALID (with `error`), ERR_NOMEM; what was read is freed with the rules. */
+/* Errors: ERR_INVALID (with `error`). */
 int auth_compile_roles(struct auth_rules *rules, const struct auth_settings *settings,
                        const struct auth_error *error);
 /* Returns the role's number, or -1. */

@@ -2,7 +2,6 @@
 #include "auth/cache.h"
 
 #include "base/buf.h"
-#include "base/errors.h"
 #include "base/memory.h"
 
 #include <stdlib.h>
@@ -15,11 +14,11 @@ struct auth_cache_entry {
     uint8_t key[AUTH_DIGEST_BYTES];
 };
 
-int auth_cache_init(struct auth_cache *cache, size_t entries_max)
+void auth_cache_init(struct auth_cache *cache, size_t entries_max)
 {
     *cache = (struct auth_cache){.entries_max = entries_max};
     list_init(&cache->used);
-    return pthread_mutex_init(&cache->lock, NULL) == 0 ? 0 : ERR_NOMEM;
+    pthread_mutex_init(&cache->lock, NULL);
 }
 
 /* Keys are digests: any of their bytes spread well. */

@@ -20,14 +20,13 @@ struct auth_cache {
     struct auth_cache_entry *buckets[AUTH_CACHE_BUCKETS];
 };
 
-/* Errors: ERR_NOMEM. A failed init owes no finish. */
-int auth_cache_init(struct auth_cache *cache, size_t entries_max);
+void auth_cache_init(struct auth_cache *cache, size_t entries_max);
 void auth_cache_finish(struct auth_cache *cache);
 
 /* Returns a reference of the caller's; NULL: there is none, or it is expired and was removed. */
 struct principal *auth_cache_get(struct auth_cache *cache, const uint8_t key[AUTH_DIGEST_BYTES],
                                  int64_t now_ms);
-/* Keeps a reference of its own. Without memory it does nothing. */
+/* Keeps a reference of its own. */
 void auth_cache_put(struct auth_cache *cache, const uint8_t key[AUTH_DIGEST_BYTES],
                     struct principal *principal);
 

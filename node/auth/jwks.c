@@ -217,14 +217,14 @@ int key_set_parse(struct bytes text, struct key_set **out, char *error, size_t e
         return ERR_INVALID;
     }
     json_error_t fault;
-    json_t *document =
+    json_auto_t *document =
         json_loadb(text.size > 0 ? text.data : "", text.size, JSON_DECODE_INT_AS_REAL, &fault);
     const json_t *list = json_object_get(document, "keys");
     struct key_set *set = NULL;
     int rc = ERR_INVALID;
     if (json_is_array(list)) {
-        rc = key_set_create(&set);
-        rc = rc == 0 ? add_keys(set, list, error, error_size) : rc;
+        set = key_set_create();
+        rc = add_keys(set, list, error, error_size);
     } else if (document != NULL) {
         (void)snprintf(error, error_size, "%s", explain(text, document));
     } else if (json_error_code(&fault) == json_error_out_of_memory) {
@@ -233,7 +233,6 @@ int key_set_parse(struct bytes text, struct key_set **out, char *error, size_t e
         (void)snprintf(error, error_size, "has invalid JSON on line %d, so it %s", fault.line,
                        explain(text, NULL));
     }
-    json_decref(document);
     if (rc == ERR_NOMEM) {
         (void)snprintf(error, error_size, "out of memory");
     }

@@ -324,20 +324,18 @@ static enum auth_result create_principal(struct check *check, struct bytes role_
 static enum auth_result admit(struct check *check, int64_t now_ms, struct principal **out)
 {
     SCOPED(buf) values = {};
-    enum auth_result result;
     if (!auth_collect_role_values(check->rules, find_roles_claim(check), &values)) {
-        result = refuse(check, AUTH_TOKEN_INVALID,
-                        "the roles claim is not a string, a list of strings or an object");
-    } else if (buf_failed(&values)) {
-        result = refuse(check, AUTH_NO_MEMORY, "out of memory");
-    } else if (now_ms >= check->expires_ms) {
-        /* Last, so that only a token that a fresh one would replace is reported as expired. */
-        result = refuse(check, AUTH_TOKEN_EXPIRED, "has expired");
-    } else {
-        result =
-            create_principal(check, values.size > 0 ? buf_bytes(&values) : bytes_of_text(""), out);
+        return refuse(check, AUTH_TOKEN_INVALID,
+                      "the roles claim is not a string, a list of strings or an object");
     }
-    return result;
+    if (buf_failed(&values)) {
+        return refuse(check, AUTH_NO_MEMORY, "out of memory");
+    }
+    /* Last, so that only a token that a fresh one would replace is reported as expired. */
+    if (now_ms >= check->expires_ms) {
+        return refuse(check, AUTH_TOKEN_EXPIRED, "has expired");
+    }
+    return create_principal(check, values.size > 0 ? buf_bytes(&values) : bytes_of_text(""), out);
 }
 
 /* Parses the token, and checks its signature and type. */

@@ -9,12 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-int key_set_create(struct key_set **out)
+struct key_set *key_set_create(void)
 {
     struct key_set *set = NEW(struct key_set);
     atomic_init(&set->references, 1);
-    *out = set;
-    return 0;
+    return set;
 }
 
 static void append_optional(struct buf *out, const char *text)
@@ -28,13 +27,12 @@ int key_set_add(struct key_set *set, const char *kid, const char *algorithm, str
 {
     struct key_entry entry = {.kid = kid != NULL ? strdup(kid) : NULL, .key = key};
     struct bytes pem = token_key_public_pem(key);
-    struct buf text = {0};
+    SCOPED(buf) text = {};
     append_optional(&text, kid);
     append_optional(&text, algorithm);
     buf_append(&text, pem.data, pem.size);
     sha256(buf_bytes(&text), entry.digest);
     int rc = buf_failed(&text) || (kid != NULL && entry.kid == NULL) ? ERR_NOMEM : 0;
-    buf_finish(&text);
     if (rc == 0 && !key_set_has(set, (struct bytes){entry.digest, sizeof(entry.digest)})) {
         if (set->count < AUTH_KEYS_MAX) {
             set->entries[set->count++] = entry;

@@ -19,8 +19,7 @@ struct key_set {
     struct key_entry entries[AUTH_KEYS_MAX];
 };
 
-/* Errors: ERR_NOMEM. */
-[[nodiscard]] int key_set_create(struct key_set **out);
+[[nodiscard]] struct key_set *key_set_create(void);
 /* Takes ownership of `key`, also on error. `kid` and `algorithm` may be NULL. A repeated entry is
  * dropped. Errors: ERR_FULL, ERR_NOMEM. */
 [[nodiscard]] int key_set_add(struct key_set *set, const char *kid, const char *algorithm,

@@ -87,7 +87,7 @@ int auth_load_keys(struct auth_rules *rules, const struct auth_error *error)
         static_assert(AUTH_KEYS_MAX == 256, "the text above names it");
         rc = ERR_INVALID;
     } else {
-        rc = key_set_create(&rules->key_sets[AUTH_KEYS_DIR]);
+        rules->key_sets[AUTH_KEYS_DIR] = key_set_create();
     }
     for (int i = 0; i < count; i++) {
         if (rc == 0) {

@@ -21,7 +21,7 @@
 
 struct pem_file {
     const char *path;
-    struct buf text; /* normalised PEM */
+    struct buf text; /* normalised PEM; any file may hold a private key */
     char *error;
     size_t error_size;
 };
@@ -38,18 +38,9 @@ static int fail_memory(const struct pem_file *file)
     return ERR_NOMEM;
 }
 
-/* Any file may hold a private key. */
-static void wipe(struct buf *buf)
+static void pem_file_finish(struct pem_file *file)
 {
-    if (buf->data != NULL) {
-        OPENSSL_cleanse(buf->data, buf->capacity);
-    }
-    buf_finish(buf);
-}
-
-static void finish(struct pem_file *file)
-{
-    wipe(&file->text);
+    secret_finish(&file->text);
     ERR_clear_error();
 }
 
@@ -151,7 +142,7 @@ static int convert_text(struct pem_file *file, struct bytes saved)
             saved.size--;
         }
     }
-    struct buf text = {0};
+    SCOPED_SECRET text = {};
     int rc = text_file_decode(file->path, saved, &text, file->error, file->error_size);
     for (size_t at = 0; rc == 0 && at < text.size;) {
         const uint8_t *line = text.data + at;
@@ -160,19 +151,17 @@ static int convert_text(struct pem_file *file, struct bytes saved)
         append_line((struct bytes){line, size}, &file->text);
         at += size + 1;
     }
-    wipe(&text);
     return rc;
 }
 
 static int load(struct pem_file *file, int fd)
 {
-    struct buf saved = {0};
+    SCOPED_SECRET saved = {};
     int rc = text_file_read_bytes(fd, file->path, PEM_FILE_BYTES_MAX, &saved, file->error,
                                   file->error_size);
     if (rc == 0 && !convert_der(buf_bytes(&saved), &file->text)) {
         rc = convert_text(file, buf_bytes(&saved));
     }
-    wipe(&saved);
     ERR_clear_error();
     if (rc == 0 && buf_failed(&file->text)) {
         return fail_memory(file);
@@ -269,14 +258,13 @@ static int write_certificates(const struct pem_file *file, STACK_OF(X509) * list
 
 int pem_file_read_certificates(const char *path, struct buf *out, char *error, size_t error_size)
 {
-    struct pem_file file = {.path = path, .error = error, .error_size = error_size};
+    SCOPED(pem_file) file = {.path = path, .error = error, .error_size = error_size};
     STACK_OF(X509) *list = sk_X509_new_null();
     int rc = list != NULL ? read_certificates(&file, list) : fail_memory(&file);
     if (rc == 0) {
         rc = write_certificates(&file, list, 0, out);
     }
     sk_X509_pop_free(list, X509_free);
-    finish(&file);
     return rc;
 }
 
@@ -326,17 +314,16 @@ static int read_private_key(struct pem_file *file, EVP_PKEY **key, struct buf *o
 
 int pem_file_read_private_key(const char *path, struct buf *out, char *error, size_t error_size)
 {
-    struct pem_file file = {.path = path, .error = error, .error_size = error_size};
+    SCOPED(pem_file) file = {.path = path, .error = error, .error_size = error_size};
     EVP_PKEY *key = NULL;
     int rc = read_private_key(&file, &key, out);
     EVP_PKEY_free(key);
-    finish(&file);
     return rc;
 }
 
 int pem_file_read_public_key(const char *path, struct buf *out, char *error, size_t error_size)
 {
-    struct pem_file file = {.path = path, .error = error, .error_size = error_size};
+    SCOPED(pem_file) file = {.path = path, .error = error, .error_size = error_size};
     int fd = -1;
     int rc = secret_file_open(path, &fd, error, error_size);
     if (rc != 0) {
@@ -347,12 +334,11 @@ int pem_file_read_public_key(const char *path, struct buf *out, char *error, siz
         rc = load(&file, fd);
     }
     close(fd);
-    if (rc == 0) {
-        buf_append_text(out, buf_text(&file.text));
-        rc = buf_failed(out) ? fail_memory(&file) : 0;
+    if (rc != 0) {
+        return rc;
     }
-    finish(&file);
-    return rc;
+    buf_append_text(out, buf_text(&file.text));
+    return buf_failed(out) ? fail_memory(&file) : 0;
 }
 
 /* Returns the position of the key's certificate, or -1. */
@@ -369,8 +355,8 @@ static int find_certificate(STACK_OF(X509) * list, EVP_PKEY *key)
 int pem_file_read_pair(const char *cert_path, const char *key_path, struct buf *cert,
                        struct buf *key, char *error, size_t error_size)
 {
-    struct pem_file cert_file = {.path = cert_path, .error = error, .error_size = error_size};
-    struct pem_file key_file = {.path = key_path, .error = error, .error_size = error_size};
+    SCOPED(pem_file) cert_file = {.path = cert_path, .error = error, .error_size = error_size};
+    SCOPED(pem_file) key_file = {.path = key_path, .error = error, .error_size = error_size};
     STACK_OF(X509) *list = sk_X509_new_null();
     EVP_PKEY *parsed = NULL;
     int rc = list != NULL ? read_certificates(&cert_file, list) : fail_memory(&cert_file);
@@ -387,7 +373,5 @@ int pem_file_read_pair(const char *cert_path, const char *key_path, struct buf *
     }
     EVP_PKEY_free(parsed);
     sk_X509_pop_free(list, X509_free);
-    finish(&key_file);
-    finish(&cert_file);
     return rc;
 }

@@ -29,20 +29,17 @@ int auth_compile_role_map(struct auth_rules *rules, const struct auth_settings *
                           const struct auth_error *error)
 {
     CHECK(settings->role_map_count <= AUTH_ROLE_MAP_MAX);
-    rules->role_map = calloc(settings->role_map_count + 1, sizeof(*rules->role_map));
-    if (rules->role_map == NULL) {
-        return ERR_NOMEM;
-    }
+    static_assert(AUTH_ROLE_MAP_MAX * sizeof(*rules->role_map) <= ARENA_SMALL_BYTES_MAX);
+    rules->role_map =
+        arena_new(&rules->memory, settings->role_map_count * sizeof(*rules->role_map));
     rules->role_map_count = settings->role_map_count;
     int rc = compile_names(rules, "auth.default_roles", settings->default_roles,
                            settings->default_role_count, &rules->default_role_bits, error);
     for (size_t i = 0; rc == 0 && i < settings->role_map_count; i++) {
         const struct auth_mapping *mapping = &settings->role_map[i];
-        rules->role_map[i].name = strdup(mapping->value);
-        rc = rules->role_map[i].name == NULL
-                 ? ERR_NOMEM
-                 : compile_names(rules, "auth.role_map", mapping->roles, mapping->role_count,
-                                 &rules->role_map[i].role_bits, error);
+        rules->role_map[i].name = arena_text(&rules->memory, bytes_of_text(mapping->value));
+        rc = compile_names(rules, "auth.role_map", mapping->roles, mapping->role_count,
+                           &rules->role_map[i].role_bits, error);
     }
     return rc;
 }

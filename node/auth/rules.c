@@ -3,13 +3,17 @@
 #include "auth/guest.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- compiling ---- */
 
-static int compile_rule(struct auth_rule *out, const struct auth_pattern *pattern, const char *role,
-                        const char *what, const struct auth_error *error)
+static_assert(AUTH_ROLES_MAX * sizeof(struct auth_compiled_role) <= ARENA_SMALL_BYTES_MAX);
+static_assert(AUTH_PATTERNS_MAX * sizeof(struct auth_rule) <= ARENA_SMALL_BYTES_MAX);
+static_assert(AUTH_CERTIFICATES_MAX * sizeof(struct auth_holder) <= ARENA_SMALL_BYTES_MAX);
+
+static int compile_rule(struct arena *arena, struct auth_rule *out,
+                        const struct auth_pattern *pattern, const char *role, const char *what,
+                        const struct auth_error *error)
 {
     const char *star = strchr(pattern->text, '*');
     if (pattern->text[0] == '\0' || (star != NULL && star[1] != '\0')) {
@@ -22,23 +26,19 @@ static int compile_rule(struct auth_rule *out, const struct auth_pattern *patter
     out->is_open = star != NULL;
     out->size = strlen(pattern->text) - out->is_open;
     out->rights = pattern->rights;
-    out->prefix = strndup(pattern->text, out->size);
-    return out->prefix == NULL ? ERR_NOMEM : 0;
+    out->prefix = arena_text(arena, (struct bytes){pattern->text, out->size});
+    return 0;
 }
 
-/* `*out` and `*out_count` are freed with the rules, also on error. */
-static int compile_rules(struct auth_rule **out, size_t *out_count,
+static int compile_rules(struct arena *arena, struct auth_rule **out, size_t *out_count,
                          const struct auth_pattern *patterns, size_t count, const char *role,
                          const char *what, const struct auth_error *error)
 {
     CHECK(count <= AUTH_PATTERNS_MAX);
-    *out = calloc(count + 1, sizeof(**out));
-    if (*out == NULL) {
-        return ERR_NOMEM;
-    }
+    *out = arena_new(arena, count * sizeof(**out));
     *out_count = count;
     for (size_t i = 0; i < count; i++) {
-        int rc = compile_rule(&(*out)[i], &patterns[i], role, what, error);
+        int rc = compile_rule(arena, &(*out)[i], &patterns[i], role, what, error);
         if (rc != 0) {
             return rc;
         }
@@ -46,21 +46,21 @@ static int compile_rules(struct auth_rule **out, size_t *out_count,
     return 0;
 }
 
-static int compile_role(struct auth_compiled_role *out, const struct auth_role *role,
-                        const struct auth_error *error)
+static int compile_role(struct arena *arena, struct auth_compiled_role *out,
+                        const struct auth_role *role, const struct auth_error *error)
 {
     memcpy(out->name, role->name, sizeof(out->name));
     out->cluster = (role->cluster | role->conversations) & AUTH_CLUSTER_RIGHTS;
-    int rc = compile_rules(&out->channels, &out->channel_count, role->channels, role->channel_count,
-                           role->name, "channels", error);
+    int rc = compile_rules(arena, &out->channels, &out->channel_count, role->channels,
+                           role->channel_count, role->name, "channels", error);
     if (rc == 0) {
-        rc = compile_rules(&out->kv, &out->kv_count, role->kv, role->kv_count, role->name, "kv",
-                           error);
+        rc = compile_rules(arena, &out->kv, &out->kv_count, role->kv, role->kv_count, role->name,
+                           "kv", error);
     }
     return rc;
 }
 
-static int compile_certificate(const struct auth_rules *rules, struct auth_holder *out,
+static int compile_certificate(struct auth_rules *rules, struct auth_holder *out,
                                const struct auth_certificate *certificate,
                                const struct auth_error *error)
 {
@@ -74,8 +74,8 @@ static int compile_certificate(const struct auth_rules *rules, struct auth_holde
         }
         out->role_bits |= UINT64_C(1) << role;
     }
-    out->name = strdup(certificate->name);
-    return out->name == NULL ? ERR_NOMEM : 0;
+    out->name = arena_text(&rules->memory, bytes_of_text(certificate->name));
+    return 0;
 }
 
 int auth_compile_roles(struct auth_rules *rules, const struct auth_settings *settings,
@@ -83,15 +83,13 @@ int auth_compile_roles(struct auth_rules *rules, const struct auth_settings *set
 {
     CHECK(settings->role_count <= AUTH_ROLES_MAX);
     CHECK(settings->certificate_count <= AUTH_CERTIFICATES_MAX);
-    rules->roles = calloc(settings->role_count + 1, sizeof(*rules->roles));
-    rules->certificates = calloc(settings->certificate_count + 1, sizeof(*rules->certificates));
-    if (rules->roles == NULL || rules->certificates == NULL) {
-        return ERR_NOMEM;
-    }
+    rules->roles = arena_new(&rules->memory, settings->role_count * sizeof(*rules->roles));
+    rules->certificates =
+        arena_new(&rules->memory, settings->certificate_count * sizeof(*rules->certificates));
     rules->role_count = settings->role_count;
     rules->certificate_count = settings->certificate_count;
     for (size_t i = 0; i < settings->role_count; i++) {
-        int rc = compile_role(&rules->roles[i], &settings->roles[i], error);
+        int rc = compile_role(&rules->memory, &rules->roles[i], &settings->roles[i], error);
         if (rc != 0) {
             return rc;
         }

@@ -203,3 +203,11 @@ int secret_file_read(const char *path, size_t max_bytes, struct buf *out, char *
     close(fd);
     return rc;
 }
+
+void secret_finish(struct buf *secret)
+{
+    if (secret->data != NULL) {
+        explicit_bzero(secret->data, secret->capacity);
+    }
+    buf_finish(secret);
+}

@@ -27,4 +27,9 @@ int secret_file_check_public(int fd, const char *path, char *error, size_t error
 int secret_file_read(const char *path, size_t max_bytes, struct buf *out, char *error,
                      size_t error_size);
 
+/* As buf_finish(), but first wipes the buffer's memory. */
+void secret_finish(struct buf *secret);
+/* A local buffer that is wiped when it goes out of scope:  SCOPED_SECRET key = {}; */
+#define SCOPED_SECRET [[gnu::cleanup(secret_finish)]] struct buf
+
 #endif

@@ -4,6 +4,7 @@
 #include "auth/account.h"
 #include "base/base64.h"
 #include "base/errors.h"
+#include "base/memory.h"
 
 #include <jansson.h>
 #include <stdlib.h>
@@ -14,19 +15,18 @@ static int read_object(struct bytes text, struct json_t **out)
 {
     SCOPED(buf) decoded = {};
     int rc = base64_parse(text, BASE64_URL, &decoded);
-    if (rc == 0) {
-        json_error_t fault;
-        json_t *json =
-            json_loadb((const char *)decoded.data, decoded.size, JSON_REJECT_DUPLICATES, &fault);
-        if (json != NULL && json_is_object(json)) {
-            *out = json;
-        } else {
-            bool is_memory = json == NULL && json_error_code(&fault) == json_error_out_of_memory;
-            rc = is_memory ? ERR_NOMEM : ERR_INVALID;
-            json_decref(json);
-        }
+    if (rc != 0) {
+        return rc;
     }
-    return rc;
+    json_error_t fault;
+    json_auto_t *json =
+        json_loadb((const char *)decoded.data, decoded.size, JSON_REJECT_DUPLICATES, &fault);
+    if (!json_is_object(json)) {
+        bool is_memory = json == NULL && json_error_code(&fault) == json_error_out_of_memory;
+        return is_memory ? ERR_NOMEM : ERR_INVALID;
+    }
+    *out = json_incref(json);
+    return 0;
 }
 
 static int read_header(struct token *token, struct bytes text, const char **reason)
@@ -124,14 +124,9 @@ int token_read(struct bytes text, struct token **out, const char **reason)
     if (text.size == 0 || memchr(text.data, '\0', text.size) != NULL) {
         return ERR_INVALID;
     }
-    struct token *token = calloc(1, sizeof(*token));
-    char *copy = strndup(text.data, text.size);
-    if (token == NULL || copy == NULL) {
-        free(token);
-        free(copy);
-        return ERR_NOMEM;
-    }
-    token->text = copy;
+    static_assert(TOKEN_BYTES_MAX < MEMORY_SMALL_BYTES_MAX);
+    struct token *token = NEW(struct token);
+    token->text = memcpy(memory_new(text.size + 1), text.data, text.size);
     token->size = text.size;
     int rc = read_parts(token, reason);
     if (rc != 0) {

@@ -66,4 +66,10 @@ int token_verify(const struct token *token, const struct token_key *key, const c
  * Errors: ERR_INVALID, ERR_NOMEM. */
 int token_sign(const struct token_key *key, const char *kid, const char *claims, struct buf *out);
 
+#define TOKEN_ES256_BYTES 64
+
+/* Writes the ES256 signature (RFC 7518, 3.4) of `input` by a P-256 key. False: OpenSSL failed. */
+[[nodiscard]] bool token_sign_es256(struct evp_pkey_st *key, struct bytes input,
+                                    uint8_t out[TOKEN_ES256_BYTES]);
+
 #endif

@@ -289,17 +289,35 @@ int token_verify(const struct token *token, const struct token_key *key, const c
 
 /* ---- signing ---- */
 
-/* The reverse of ecdsa_to_der(), in place. */
-static bool ecdsa_from_der(uint8_t *data, size_t *size, int half_bytes)
+/* The reverse of ecdsa_to_der(). `pair` may be the same memory as `der`. */
+static bool ecdsa_from_der(const uint8_t *der, size_t size, int half_bytes, uint8_t *pair)
 {
-    const uint8_t *at = data;
-    ECDSA_SIG *signature = d2i_ECDSA_SIG(NULL, &at, (long)*size);
+    ECDSA_SIG *signature = d2i_ECDSA_SIG(NULL, &der, (long)size);
     bool is_done = signature != NULL &&
-                   BN_bn2binpad(ECDSA_SIG_get0_r(signature), data, half_bytes) > 0 &&
-                   BN_bn2binpad(ECDSA_SIG_get0_s(signature), data + half_bytes, half_bytes) > 0;
+                   BN_bn2binpad(ECDSA_SIG_get0_r(signature), pair, half_bytes) > 0 &&
+                   BN_bn2binpad(ECDSA_SIG_get0_s(signature), pair + half_bytes, half_bytes) > 0;
     ECDSA_SIG_free(signature);
-    *size = 2 * (size_t)half_bytes;
     return is_done;
+}
+
+/* Returns the size of the signature in OpenSSL's form, or 0. */
+static size_t sign(EVP_PKEY *key, const char *digest, struct bytes input,
+                   uint8_t out[SIGNATURE_BYTES_MAX])
+{
+    size_t size = SIGNATURE_BYTES_MAX;
+    EVP_MD_CTX *context = EVP_MD_CTX_new();
+    bool is_signed = context != NULL &&
+                     EVP_DigestSignInit_ex(context, NULL, digest, NULL, NULL, key, NULL) == 1 &&
+                     EVP_DigestSign(context, out, &size, input.data, input.size) == 1;
+    EVP_MD_CTX_free(context);
+    return is_signed ? size : 0;
+}
+
+bool token_sign_es256(EVP_PKEY *key, struct bytes input, uint8_t out[TOKEN_ES256_BYTES])
+{
+    uint8_t der[SIGNATURE_BYTES_MAX];
+    const size_t size = sign(key, "SHA256", input, der);
+    return size > 0 && ecdsa_from_der(der, size, TOKEN_ES256_BYTES / 2, out);
 }
 
 int token_sign(const struct token_key *key, const char *kid, const char *claims, struct buf *out)
@@ -308,9 +326,9 @@ int token_sign(const struct token_key *key, const char *kid, const char *claims,
         return ERR_INVALID;
     }
     const struct algorithm *algorithm = find_algorithm(key, NULL);
-    json_t *header = json_pack("{ss ss* ss}", "alg", algorithm->name, "kid", kid, "typ", "JWT");
+    json_auto_t *header =
+        json_pack("{ss ss* ss}", "alg", algorithm->name, "kid", kid, "typ", "JWT");
     char *header_text = header == NULL ? NULL : json_dumps(header, JSON_COMPACT);
-    json_decref(header);
     if (header_text == NULL) {
         return kid != NULL && !bytes_is_utf8(bytes_of_text(kid)) ? ERR_INVALID : ERR_NOMEM;
     }
@@ -323,16 +341,14 @@ int token_sign(const struct token_key *key, const char *kid, const char *claims,
         return ERR_NOMEM;
     }
     uint8_t signature[SIGNATURE_BYTES_MAX];
-    size_t size = sizeof(signature);
-    EVP_MD_CTX *context = EVP_MD_CTX_new();
-    bool is_signed =
-        context != NULL &&
-        EVP_DigestSignInit_ex(context, NULL, algorithm->digest, NULL, NULL, key->key, NULL) == 1 &&
-        EVP_DigestSign(context, signature, &size, out->data + start, out->size - start) == 1 &&
-        (algorithm->half_bytes == 0 || ecdsa_from_der(signature, &size, algorithm->half_bytes));
-    EVP_MD_CTX_free(context);
+    const struct bytes input = {out->data + start, out->size - start};
+    size_t size = sign(key->key, algorithm->digest, input, signature);
+    const int half_bytes = algorithm->half_bytes;
+    if (size > 0 && half_bytes > 0) {
+        size = ecdsa_from_der(signature, size, half_bytes, signature) ? 2 * (size_t)half_bytes : 0;
+    }
     ERR_clear_error();
-    if (!is_signed) {
+    if (size == 0) {
         buf_cut(out, start);
         return ERR_INVALID;
     }

@@ -8,7 +8,6 @@
 #include "base/unconst.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define USERS_FILE_BYTES_MAX (4u << 20)
@@ -91,9 +90,9 @@ static const char *read_roles(const struct auth_rules *rules, char *list, uint64
     return NULL;
 }
 
-/* Returns NULL, or why the line is not acceptable. The user's memory is freed with the rules. */
-static const char *read_user(const struct auth_rules *rules, char *line, struct auth_user *out,
-                             const char **bad_role, int *rc)
+/* Returns NULL, or why the line is not acceptable. */
+static const char *read_user(struct auth_rules *rules, char *line, struct auth_user *out,
+                             const char **bad_role)
 {
     char *rest = line;
     char *name = trim(strsep(&rest, ":"));
@@ -117,15 +116,8 @@ static const char *read_user(const struct auth_rules *rules, char *line, struct 
     if (*bad_role != NULL) {
         return "names a role that auth.roles does not have";
     }
-    size_t name_size = strlen(name) + 1;
-    out->name = malloc(name_size + strlen(hash) + 1);
-    if (out->name == NULL) {
-        *rc = ERR_NOMEM;
-        return "cannot be kept: out of memory";
-    }
-    memcpy(out->name, name, name_size);
-    out->hash = out->name + name_size;
-    memcpy(out->hash, hash, strlen(hash) + 1);
+    out->name = arena_text(&rules->memory, bytes_of_text(name));
+    out->hash = arena_text(&rules->memory, bytes_of_text(hash));
     sha256(bytes_of_text(hash), out->credential);
     return NULL;
 }
@@ -139,21 +131,20 @@ static int read_lines(struct auth_rules *rules, char *text, const struct auth_er
         if (line[0] == '\0' || line[0] == '#') {
             continue;
         }
-        int rc = ERR_INVALID;
         const char *bad_role = NULL;
         const char *reason = "is one user too many: 10000 are allowed";
         if (rules->user_count < AUTH_USERS_MAX) {
-            reason = read_user(rules, line, &rules->users[rules->user_count], &bad_role, &rc);
+            reason = read_user(rules, line, &rules->users[rules->user_count], &bad_role);
         }
         if (bad_role != NULL && auth_is_subject(bytes_of_text(bad_role))) {
             snprintf(error->text, error->size,
                      "%s:%d: %s: \"%s\"; correct it, with commas between roles, or define it there",
                      rules->users_file, number, reason, bad_role);
-            return rc;
+            return ERR_INVALID;
         }
         if (reason != NULL) {
             snprintf(error->text, error->size, "%s:%d: %s", rules->users_file, number, reason);
-            return rc;
+            return ERR_INVALID;
         }
         rules->user_count++;
     }
@@ -162,28 +153,22 @@ static int read_lines(struct auth_rules *rules, char *text, const struct auth_er
 
 int auth_load_users(struct auth_rules *rules, const struct auth_error *error)
 {
-    struct buf saved = {0};
-    struct buf text = {0};
+    SCOPED(buf) saved = {}, text = {};
     int rc =
         secret_file_read(rules->users_file, USERS_FILE_BYTES_MAX, &saved, error->text, error->size);
     if (rc == 0) {
         rc =
             text_file_decode(rules->users_file, buf_bytes(&saved), &text, error->text, error->size);
     }
-    buf_finish(&saved);
     if (rc != 0) {
-        goto finish_text;
+        return rc;
     }
-    rules->users = calloc(AUTH_USERS_MAX, sizeof(*rules->users));
+    rules->users = arena_array(&rules->memory, AUTH_USERS_MAX, sizeof(*rules->users));
     buf_append_byte(&text, '\0');
     if (rules->users == NULL || buf_failed(&text)) {
-        rc = ERR_NOMEM;
-        goto finish_text;
+        return ERR_NOMEM;
     }
-    rc = read_lines(rules, (char *)text.data, error);
-finish_text:
-    buf_finish(&text);
-    return rc;
+    return read_lines(rules, (char *)text.data, error);
 }
 
 const struct auth_user *auth_find_user(const struct auth_rules *rules, struct bytes name)

@@ -2,6 +2,7 @@
 #include "auth/web_push.h"
 
 #include "auth/hmac.h"
+#include "auth/token.h"
 #include "base/base64.h"
 #include "base/check.h"
 #include "base/errors.h"
@@ -213,33 +214,17 @@ static EVP_PKEY *import_key(const struct web_push_key *key)
     return imported;
 }
 
-/* RFC 7518, 3.4: an ES256 signature is R and S, where OpenSSL writes DER. */
-static bool sign(const struct web_push_key *key, struct bytes text,
-                 uint8_t out[2 * WEB_PUSH_SCALAR_BYTES])
+static bool sign(const struct web_push_key *key, struct bytes text, uint8_t out[TOKEN_ES256_BYTES])
 {
-    uint8_t der[80];
-    size_t size = sizeof(der);
     EVP_PKEY *imported = import_key(key);
-    EVP_MD_CTX *context = EVP_MD_CTX_new();
-    ECDSA_SIG *signature = NULL;
-    if (imported != NULL && context != NULL &&
-        EVP_DigestSignInit(context, NULL, EVP_sha256(), NULL, imported) == 1 &&
-        EVP_DigestSign(context, der, &size, text.data, text.size) == 1) {
-        signature = d2i_ECDSA_SIG(NULL, &(const uint8_t *){der}, (long)size);
-    }
-    bool is_done = signature != NULL &&
-                   BN_bn2binpad(ECDSA_SIG_get0_r(signature), out, WEB_PUSH_SCALAR_BYTES) > 0 &&
-                   BN_bn2binpad(ECDSA_SIG_get0_s(signature), out + WEB_PUSH_SCALAR_BYTES,
-                                WEB_PUSH_SCALAR_BYTES) > 0;
-    ECDSA_SIG_free(signature);
-    EVP_MD_CTX_free(context);
+    const bool is_done = imported != NULL && token_sign_es256(imported, text, out);
     EVP_PKEY_free(imported);
     return is_done;
 }
 
 int web_push_authorize(const struct web_push_key *key, struct bytes claims, struct buf *out)
 {
-    uint8_t signature[2 * WEB_PUSH_SCALAR_BYTES];
+    uint8_t signature[TOKEN_ES256_BYTES];
     buf_append_text(out, "vapid t=");
     const size_t begin = out->size;
     base64_append(out, bytes_of_text("{\"typ\":\"JWT\",\"alg\":\"ES256\"}"), BASE64_URL);
