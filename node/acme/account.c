@@ -20,31 +20,29 @@ static const char what[] = "registering the account";
 
 static int read_eab_key(const char *path, struct buf *key, char *error, size_t error_size)
 {
-    struct buf text = {0};
+    SCOPED_SECRET text = {};
     int rc = secret_file_read(path, EAB_FILE_BYTES_MAX, &text, error, error_size);
     if (rc == 0 &&
         (base64_parse(text_trim(buf_bytes(&text)), BASE64_ANY, key) != 0 || key->size == 0)) {
         snprintf(error, error_size,
                  "%s: not an HMAC key; write only the key, in base64url as the CA gives it", path);
-        rc = ERR_INVALID;
+        return ERR_INVALID;
     }
-    acme_forget(&text);
     return rc;
 }
 
 int acme_account_read_keys(struct acme_client *client, char *error, size_t error_size)
 {
     const struct acme_options *options = &client->options;
-    struct buf pem = {0};
+    SCOPED_SECRET pem = {};
     int rc = pem_file_read_private_key(options->account_key_file, &pem, error, error_size);
     if (rc == 0 && acme_account_key_init(&client->key, buf_bytes(&pem)) != 0) {
         snprintf(error, error_size,
                  "%s: not a P-256 key; create one with: openssl genpkey -algorithm EC -pkeyopt "
                  "ec_paramgen_curve:P-256",
                  options->account_key_file);
-        rc = ERR_INVALID;
+        return ERR_INVALID;
     }
-    acme_forget(&pem);
     if (rc == 0 && options->eab_key_file[0] != '\0') {
         rc = read_eab_key(options->eab_key_file, &client->eab_key, error, error_size);
     }
@@ -55,17 +53,15 @@ int acme_account_read_keys(struct acme_client *client, char *error, size_t error
 static json_t *create_binding(const struct acme_client *client, const char *url)
 {
     SCOPED(buf) text = {};
-    json_t *header =
+    json_auto_t *header =
         json_pack("{s:s, s:s, s:s}", "alg", "HS256", "kid", client->options.eab_key_id, "url", url);
     char *header_text = json_dumps(header, JSON_COMPACT);
     if (header_text != NULL) {
         acme_append_maced(buf_bytes(&client->eab_key), bytes_of_text(header_text),
                           bytes_of_text(client->key.jwk), &text);
     }
-    json_t *binding = json_loads(buf_text(&text), 0, NULL);
     free(header_text);
-    json_decref(header);
-    return binding;
+    return json_loads(buf_text(&text), 0, NULL);
 }
 
 /* RFC 8555, 7.3.1: for a key that has an account, this only returns its URL. */

@@ -6,6 +6,7 @@
 #include "acme/order.h"
 #include "acme/protocol.h"
 #include "auth/pem_file.h"
+#include "auth/secret_file.h"
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/log.h"
@@ -110,7 +111,7 @@ static int take_certificate(struct acme *acme, const struct acme_certificate *ce
     const struct acme_options *options = &acme->client.options;
     acme->draft.expires_ms = certificate->validity.end_ms;
     memcpy(acme->certificate_id, certificate->id, sizeof(certificate->id));
-    acme_forget(&acme->unsaved);
+    secret_finish(&acme->unsaved);
     int rc = acme_save_certificate(options, pem);
     if (rc != 0) {
         buf_append(&acme->unsaved, pem.data, pem.size);
@@ -147,7 +148,7 @@ static int order(struct acme *acme)
     if (rc == 0) {
         rc = take_certificate(acme, &order.certificate, buf_bytes(&order.pem));
     }
-    acme_forget(&order.pem);
+    secret_finish(&order.pem);
     return rc;
 }
 
@@ -200,7 +201,7 @@ static void save_again(struct acme *acme)
     if (acme->unsaved.size > 0 &&
         acme_save_certificate(&acme->client.options, buf_bytes(&acme->unsaved)) == 0) {
         (void)settle_stored_order(acme, buf_bytes(&acme->unsaved));
-        acme_forget(&acme->unsaved);
+        secret_finish(&acme->unsaved);
         clear_failures_if_settled(acme);
         log_schedule(acme, "acme_saved");
     }
@@ -321,10 +322,8 @@ int acme_create(const struct acme_options *options, struct acme **out, char *err
     struct acme *acme = NEW(struct acme);
     pthread_mutex_init(&acme->lock, NULL);
     acme->client.options = *options;
-    int rc = acme_client_init(&acme->client);
-    if (rc == 0) {
-        rc = read_files(&acme->client, error, error_size);
-    }
+    acme_client_init(&acme->client);
+    int rc = read_files(&acme->client, error, error_size);
     if (rc != 0) {
         acme_destroy(acme);
         return rc;
@@ -338,7 +337,7 @@ static void load_certificate(struct acme *acme)
 {
     const struct acme_options *options = &acme->client.options;
     struct acme_certificate certificate;
-    struct buf pem = {0};
+    SCOPED_SECRET pem = {};
     bool is_from_directory = false;
     int rc = acme_load_certificate(options, &pem, &is_from_directory);
     if (rc == 0) {
@@ -347,18 +346,18 @@ static void load_certificate(struct acme *acme)
     if (rc == 0) {
         rc = acme->install(acme->context, buf_bytes(&pem));
     }
-    if (rc == 0) {
-        acme->draft.expires_ms = certificate.validity.end_ms;
+    if (rc != 0) {
+        acme_warn_of_file(ACME_CERTIFICATE_FILE, rc == ERR_FOREIGN ? ERR_CORRUPT : rc);
+        return;
     }
-    if (rc == 0 && is_from_directory) {
-        memcpy(acme->certificate_id, certificate.id, sizeof(certificate.id));
+    acme->draft.expires_ms = certificate.validity.end_ms;
+    if (!is_from_directory) {
+        return;
     }
-    if (rc == 0 && is_from_directory && !settle_stored_order(acme, buf_bytes(&pem)) &&
-        certificate.has_names) {
+    memcpy(acme->certificate_id, certificate.id, sizeof(certificate.id));
+    if (!settle_stored_order(acme, buf_bytes(&pem)) && certificate.has_names) {
         acme_schedule_set_certificate(&acme->schedule, certificate.validity, draw());
     }
-    acme_warn_of_file(ACME_CERTIFICATE_FILE, rc == ERR_FOREIGN ? ERR_CORRUPT : rc);
-    acme_forget(&pem);
 }
 
 void acme_load(struct acme *acme, acme_install_fn install, void *context)
@@ -399,7 +398,7 @@ bool acme_stop(struct acme *acme)
 void acme_destroy(struct acme *acme)
 {
     if (acme != NULL) {
-        acme_forget(&acme->unsaved);
+        secret_finish(&acme->unsaved);
         acme_client_finish(&acme->client);
         pthread_mutex_destroy(&acme->lock);
         free(acme);

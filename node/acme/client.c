@@ -2,6 +2,7 @@
 #include "acme/client.h"
 
 #include "acme/protocol.h"
+#include "auth/secret_file.h"
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/thread.h"
@@ -15,11 +16,11 @@
 #define DATE_BYTES 64
 #define RETRY_FIRST_MS 250 /* doubles */
 
-int acme_client_init(struct acme_client *client)
+void acme_client_init(struct acme_client *client)
 {
     pthread_mutex_init(&client->lock, NULL);
     pthread_cond_init(&client->changed, NULL);
-    return fetch_create(&client->fetch);
+    client->fetch = fetch_create();
 }
 
 static void clear_response(struct acme_response *response)
@@ -35,7 +36,7 @@ void acme_client_finish(struct acme_client *client)
     clear_response(&client->response);
     json_decref(client->directory);
     buf_finish(&client->ca);
-    acme_forget(&client->eab_key);
+    secret_finish(&client->eab_key);
     acme_account_key_finish(&client->key);
     pthread_cond_destroy(&client->changed);
     pthread_mutex_destroy(&client->lock);
@@ -240,10 +241,10 @@ static void append_body(const struct acme_client *client, const char *url, const
                         struct buf *out)
 {
     bool has_account = client->account[0] != '\0';
-    json_t *header = json_pack("{s:s, s:s, s:s, s:o}", "alg", "ES256", "nonce", client->nonce,
-                               "url", url, has_account ? "kid" : "jwk",
-                               has_account ? json_string(client->account)
-                                           : json_loads(client->key.jwk, 0, NULL));
+    json_auto_t *header = json_pack("{s:s, s:s, s:s, s:o}", "alg", "ES256", "nonce", client->nonce,
+                                    "url", url, has_account ? "kid" : "jwk",
+                                    has_account ? json_string(client->account)
+                                                : json_loads(client->key.jwk, 0, NULL));
     char *header_text = json_dumps(header, JSON_COMPACT);
     char *payload_text = payload != NULL ? json_dumps(payload, JSON_COMPACT) : strdup("");
     if (header_text != NULL && payload_text != NULL) {
@@ -254,7 +255,6 @@ static void append_body(const struct acme_client *client, const char *url, const
     }
     free(payload_text);
     free(header_text);
-    json_decref(header);
 }
 
 static int post_once(struct acme_client *client, const char *what, const char *url,
@@ -269,11 +269,9 @@ static int post_once(struct acme_client *client, const char *what, const char *u
     client->nonce[0] = '\0';
     if (buf_failed(&body)) {
         snprintf(client->error, sizeof(client->error), "%s: the request cannot be signed", what);
-        rc = ERR_NOMEM;
-    } else {
-        rc = send_request(client, what, url, buf_bytes(&body));
+        return ERR_NOMEM;
     }
-    return rc;
+    return send_request(client, what, url, buf_bytes(&body));
 }
 
 static int post_with_nonce(struct acme_client *client, const char *what, const char *url,

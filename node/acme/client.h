@@ -47,8 +47,7 @@ struct acme_client {
     int fetch_rc;
 };
 
-/* Errors: ERR_NOMEM. acme_client_finish() is required even then. */
-[[nodiscard]] int acme_client_init(struct acme_client *client);
+void acme_client_init(struct acme_client *client);
 void acme_client_finish(struct acme_client *client);
 /* Makes the current and all later requests and pauses end with ERR_CLOSED. */
 void acme_client_close(struct acme_client *client);

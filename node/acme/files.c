@@ -2,6 +2,7 @@
 #include "acme/files.h"
 
 #include "acme/keys.h"
+#include "auth/secret_file.h"
 #include "base/errors.h"
 #include "base/log.h"
 #include "storage/whole_file.h"
@@ -62,14 +63,12 @@ static void append_heading(const struct acme_options *options, struct buf *out)
 
 int acme_save_certificate(const struct acme_options *options, struct bytes pem)
 {
-    struct buf text = {0};
+    SCOPED_SECRET text = {};
     append_heading(options, &text);
     buf_append(&text, pem.data, pem.size);
-    int rc = buf_failed(&text) ? ERR_NOMEM
-                               : whole_file_replace(fs_posix(), options->data_dir,
-                                                    ACME_CERTIFICATE_FILE, buf_bytes(&text));
-    acme_forget(&text);
-    return rc;
+    return buf_failed(&text) ? ERR_NOMEM
+                             : whole_file_replace(fs_posix(), options->data_dir,
+                                                  ACME_CERTIFICATE_FILE, buf_bytes(&text));
 }
 
 int acme_load_certificate(const struct acme_options *options, struct buf *pem,
@@ -136,15 +135,13 @@ static int decode_backoff(json_t *record, const char *wanted, struct acme_saved_
 
 int acme_load_backoff(const struct acme_options *options, struct acme_saved_backoff *out)
 {
-    SCOPED(buf) text = {};
-    SCOPED(buf) order = {};
+    SCOPED(buf) text = {}, order = {};
     int rc = read_file(options->data_dir, ACME_BACKOFF_FILE, &text);
-    if (rc == 0) {
-        json_t *record = json_loads(buf_text(&text), 0, NULL);
-        rc = decode_backoff(record, describe_order(options, &order), out);
-        json_decref(record);
+    if (rc != 0) {
+        return rc;
     }
-    return rc;
+    json_auto_t *record = json_loads(buf_text(&text), 0, NULL);
+    return decode_backoff(record, describe_order(options, &order), out);
 }
 
 /* ---- the order ---- */
@@ -192,17 +189,14 @@ static int decode_order(json_t *record, const char *wanted, struct acme_saved_or
 
 int acme_load_order(const struct acme_options *options, struct acme_saved_order *out)
 {
-    struct buf text = {0};
-    struct buf description = {0};
+    SCOPED_SECRET text = {};
+    SCOPED(buf) description = {};
     int rc = read_file(options->data_dir, ACME_ORDER_FILE, &text);
-    if (rc == 0) {
-        json_t *record = json_loads(buf_text(&text), 0, NULL);
-        rc = decode_order(record, describe_order(options, &description), out);
-        json_decref(record);
+    if (rc != 0) {
+        return rc;
     }
-    buf_finish(&description);
-    acme_forget(&text);
-    return rc;
+    json_auto_t *record = json_loads(buf_text(&text), 0, NULL);
+    return decode_order(record, describe_order(options, &description), out);
 }
 
 void acme_remove_order(const struct acme_options *options)
@@ -212,7 +206,7 @@ void acme_remove_order(const struct acme_options *options)
 
 void acme_saved_order_finish(struct acme_saved_order *order)
 {
-    acme_forget(&order->key);
+    secret_finish(&order->key);
     buf_finish(&order->csr);
     *order = (struct acme_saved_order){0};
 }

@@ -1,6 +1,7 @@
 /* Signs requests, creates certificate requests, and reads certificates. */
 #include "acme/keys.h"
 
+#include "auth/token.h"
 #include "base/base64.h"
 #include "base/errors.h"
 
@@ -16,7 +17,6 @@
 #include <time.h>
 
 #define NUMBER_BYTES 32
-#define DER_SIGNATURE_BYTES_MAX 80
 
 static EVP_PKEY *read_key(struct bytes pem)
 {
@@ -25,14 +25,6 @@ static EVP_PKEY *read_key(struct bytes pem)
     EVP_PKEY *key = bio != NULL ? PEM_read_bio_PrivateKey(bio, NULL, NULL, (char[]){""}) : NULL;
     BIO_free(bio);
     return key;
-}
-
-void acme_forget(struct buf *secret)
-{
-    if (secret->data != NULL) {
-        OPENSSL_cleanse(secret->data, secret->capacity);
-    }
-    buf_finish(secret);
 }
 
 /* ---- the account ---- */
@@ -89,24 +81,6 @@ void acme_account_key_finish(struct acme_account_key *account)
     account->key = NULL;
 }
 
-/* RFC 7518, 3.4: the two numbers side by side, where OpenSSL writes DER. */
-static bool sign(EVP_PKEY *key, struct bytes input, uint8_t out[2 * NUMBER_BYTES])
-{
-    uint8_t der[DER_SIGNATURE_BYTES_MAX];
-    size_t size = sizeof(der);
-    EVP_MD_CTX *context = EVP_MD_CTX_new();
-    bool is_signed = context != NULL &&
-                     EVP_DigestSignInit(context, NULL, EVP_sha256(), NULL, key) == 1 &&
-                     EVP_DigestSign(context, der, &size, input.data, input.size) == 1;
-    EVP_MD_CTX_free(context);
-    const uint8_t *at = der;
-    ECDSA_SIG *pair = is_signed ? d2i_ECDSA_SIG(NULL, &at, (long)size) : NULL;
-    is_signed = pair != NULL && BN_bn2binpad(ECDSA_SIG_get0_r(pair), out, NUMBER_BYTES) > 0 &&
-                BN_bn2binpad(ECDSA_SIG_get0_s(pair), out + NUMBER_BYTES, NUMBER_BYTES) > 0;
-    ECDSA_SIG_free(pair);
-    return is_signed;
-}
-
 static void append_signing_input(struct bytes header, struct bytes payload, struct buf *out)
 {
     base64_append(out, header, BASE64_URL);
@@ -132,9 +106,9 @@ void acme_append_signed(const struct acme_account_key *account, struct bytes hea
                         struct bytes payload, struct buf *out)
 {
     SCOPED(buf) input = {};
-    uint8_t signature[2 * NUMBER_BYTES];
+    uint8_t signature[TOKEN_ES256_BYTES];
     append_signing_input(header, payload, &input);
-    input.failed |= !sign(account->key, buf_bytes(&input), signature);
+    input.failed |= !token_sign_es256(account->key, buf_bytes(&input), signature);
     append_jws(&input, (struct bytes){signature, sizeof(signature)}, out);
 }
 
@@ -218,7 +192,7 @@ static void write_id(X509 *certificate, char out[ACME_CERTIFICATE_ID_BYTES])
     const ASN1_OCTET_STRING *issuer = X509_get0_authority_key_id(certificate);
     uint8_t *serial = NULL;
     int size = i2d_ASN1_INTEGER(X509_get0_serialNumber(certificate), &serial);
-    struct buf id = {0};
+    SCOPED(buf) id = {};
     if (issuer != NULL && size > 2 && serial[1] == size - 2) {
         const struct bytes key_id = {ASN1_STRING_get0_data(issuer),
                                      (size_t)ASN1_STRING_length(issuer)};
@@ -228,7 +202,6 @@ static void write_id(X509 *certificate, char out[ACME_CERTIFICATE_ID_BYTES])
     }
     snprintf(out, ACME_CERTIFICATE_ID_BYTES, "%s",
              id.size < ACME_CERTIFICATE_ID_BYTES ? buf_text(&id) : "");
-    buf_finish(&id);
     OPENSSL_free(serial);
 }
 

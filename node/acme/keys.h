@@ -42,7 +42,4 @@ struct acme_certificate {
 [[nodiscard]] int acme_read_certificate(const struct acme_options *options, struct bytes pem,
                                         struct acme_certificate *out);
 
-/* As buf_finish(), for a buffer that holds a private key. */
-void acme_forget(struct buf *secret);
-
 #endif

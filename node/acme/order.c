@@ -85,7 +85,7 @@ static int authorize(struct attempt *attempt, const char *url)
     if (rc != 0) {
         return rc;
     }
-    json_t *authorization = json_incref(client->response.json);
+    json_auto_t *authorization = json_incref(client->response.json);
     char what[sizeof("validating ") + ADDRESS_HOST_BYTES_MAX];
     snprintf(what, sizeof(what), "validating %s",
              acme_text_of(json_object_get(authorization, "identifier"), "value"));
@@ -93,7 +93,6 @@ static int authorize(struct attempt *attempt, const char *url)
         rc = start_challenge(client, what, acme_find_challenge(authorization));
         rc = rc != 0 ? rc : poll_resource(client, what, url, false);
     }
-    json_decref(authorization);
     if (rc == 0 && acme_state_of(client->response.json) != ACME_VALID) {
         const json_t *challenge = acme_find_challenge(client->response.json);
         attempt->is_lost = attempt->saved.key.size == 0;
@@ -179,21 +178,21 @@ static int download(struct attempt *attempt)
         return lose_to_other_node(attempt);
     }
     attempt->is_issued = true;
-    json_t *resource = json_incref(client->response.json);
+    json_auto_t *resource = json_incref(client->response.json);
     int rc = acme_client_post(client, "downloading the certificate",
                               acme_text_of(resource, "certificate"), NULL);
-    json_decref(resource);
-    if (rc == 0) {
-        struct bytes chain = buf_bytes(&client->response.body);
-        /* Without white space at its end, which would be taken for a further certificate. */
-        while (chain.size > 0 && ((const uint8_t *)chain.data)[chain.size - 1] <= ' ') {
-            chain.size--;
-        }
-        buf_append(pem, attempt->saved.key.data, attempt->saved.key.size);
-        buf_append(pem, chain.data, chain.size);
-        buf_append_byte(pem, '\n');
+    if (rc != 0) {
+        return rc;
     }
-    return rc;
+    struct bytes chain = buf_bytes(&client->response.body);
+    /* Without white space at its end, which would be taken for a further certificate. */
+    while (chain.size > 0 && ((const uint8_t *)chain.data)[chain.size - 1] <= ' ') {
+        chain.size--;
+    }
+    buf_append(pem, attempt->saved.key.data, attempt->saved.key.size);
+    buf_append(pem, chain.data, chain.size);
+    buf_append_byte(pem, '\n');
+    return 0;
 }
 
 static int install(struct attempt *attempt)
@@ -217,7 +216,7 @@ static int install(struct attempt *attempt)
 static int complete(struct attempt *attempt)
 {
     struct acme_client *client = attempt->client;
-    json_t *resource = json_incref(client->response.json);
+    json_auto_t *resource = json_incref(client->response.json);
     int rc = acme_state_of(resource) == ACME_PENDING ? authorize_all(attempt, resource) : 0;
     if (rc == 0) {
         rc = await_order(attempt, false);
@@ -226,7 +225,6 @@ static int complete(struct attempt *attempt)
         rc = finalize(attempt, resource);
         rc = rc != 0 ? rc : await_order(attempt, true);
     }
-    json_decref(resource);
     if (rc == 0) {
         rc = download(attempt);
     }

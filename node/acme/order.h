@@ -21,7 +21,7 @@ struct acme_order {
     const char *replaces; /* the id of the certificate to renew, or "" */
     acme_install_fn install;
     void *context;
-    /* The results. The caller passes `pem` to acme_forget(), also on error. */
+    /* The results. The caller passes `pem` to secret_finish(), also on error. */
     struct buf pem; /* a new key and its chain */
     struct acme_certificate certificate;
 };

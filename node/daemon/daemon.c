@@ -264,13 +264,13 @@ static void get_store_sizes(void *context, struct dispatch_store_sizes *out)
 static int create_provider(struct daemon *daemon, char *error, size_t error_size)
 {
     struct provider_config *config;
-    int rc = fetch_create(&daemon->fetch);
+    daemon->fetch = fetch_create();
+    int rc = provider_config_read(&daemon->config->auth, &config, error, error_size);
     if (rc == 0) {
-        rc = provider_config_read(&daemon->config->auth, &config, error, error_size);
+        daemon->provider =
+            provider_create(daemon->auth, daemon->fetch, daemon->boot.dir.path, config);
     }
-    return rc != 0 ? rc
-                   : provider_create(daemon->auth, daemon->fetch, daemon->boot.dir.path, config,
-                                     &daemon->provider);
+    return rc;
 }
 
 static int create_dispatch(struct daemon *daemon)

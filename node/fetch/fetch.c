@@ -214,14 +214,13 @@ static int start_thread(struct fetch *fetch)
 
 /* ---- the client ---- */
 
-int fetch_create(struct fetch **out)
+struct fetch *fetch_create(void)
 {
     struct fetch *fetch = NEW(struct fetch);
     pthread_mutex_init(&fetch->lock, NULL);
     list_init(&fetch->submitted);
     list_init(&fetch->running);
-    *out = fetch;
-    return 0;
+    return fetch;
 }
 
 int fetch_start(struct fetch *fetch, const struct fetch_request *request, fetch_done_fn done,

@@ -47,8 +47,7 @@ void fetch_copy_header(const struct fetch_response *response, const char *name, 
 /* Runs on the client's thread, and must not block. It may start another request. */
 typedef void (*fetch_done_fn)(void *context, const struct fetch_response *response);
 
-/* Errors: ERR_NOMEM. */
-[[nodiscard]] int fetch_create(struct fetch **out);
+[[nodiscard]] struct fetch *fetch_create(void);
 /* Ends all requests with ERR_CLOSED, waits for their callbacks, and refuses new requests. May be
  * repeated, by one thread at a time and not from a callback. Accepts NULL. */
 void fetch_stop(struct fetch *fetch);

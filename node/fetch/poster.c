@@ -211,11 +211,10 @@ void poster_run(struct poster *poster, uint64_t timeout_ns)
 
 int poster_create(int wake_fd, size_t connections_max, struct poster **out)
 {
-    struct poster *poster = malloc(sizeof(*poster));
-    if (poster == NULL || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-        free(poster);
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
         return ERR_NOMEM;
     }
+    struct poster *poster = NEW(struct poster);
     *poster = (struct poster){curl_multi_init(), epoll_create1(EPOLL_CLOEXEC), wake_fd, UINT64_MAX};
     struct epoll_event wake = {.events = EPOLLIN, .data.fd = wake_fd};
 #define SET(option, value) (curl_multi_setopt(poster->multi, option, value) == CURLM_OK)

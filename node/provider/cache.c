@@ -78,8 +78,5 @@ int cache_read(struct fs *fs, const char *dir, const char *name, const struct or
     snprintf(path, sizeof(path), "%s/%s", dir, name);
     SCOPED(buf) contents = {};
     int rc = whole_file_read(fs, path, CACHE_BYTES_MIN, CACHE_BYTES_MAX, &contents);
-    if (rc == 0) {
-        rc = decode(&contents, origin, out);
-    }
-    return rc;
+    return rc == 0 ? decode(&contents, origin, out) : rc;
 }

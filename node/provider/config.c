@@ -14,35 +14,27 @@
 
 #define CLIENT_SECRET_BYTES_MAX 4096
 
-static void forget(struct buf *secret)
-{
-    if (secret->data != NULL) {
-        explicit_bzero(secret->data, secret->capacity);
-    }
-    buf_finish(secret);
-}
-
 static int read_client_secret(const char *path, struct buf *out, char *error, size_t error_size)
 {
-    struct buf text = {0};
+    SCOPED_SECRET text = {};
     int rc = secret_file_read(path, CLIENT_SECRET_BYTES_MAX, &text, error, error_size);
+    if (rc != 0) {
+        return rc;
+    }
     struct bytes secret = text_trim(buf_bytes(&text));
-    if (rc == 0 && (secret.size == 0 || memchr(secret.data, '\n', secret.size) != NULL)) {
+    if (secret.size == 0 || memchr(secret.data, '\n', secret.size) != NULL) {
         snprintf(error, error_size,
                  "%s: is empty or has several lines; write only the client secret into it, or "
                  "remove auth.oidc.client_secret_file for a public client",
                  path);
-        rc = ERR_INVALID;
+        return ERR_INVALID;
     }
-    if (rc == 0) {
-        buf_append(out, secret.data, secret.size);
-    }
+    buf_append(out, secret.data, secret.size);
     if (buf_failed(out)) {
         snprintf(error, error_size, "%s: out of memory", path);
-        rc = ERR_NOMEM;
+        return ERR_NOMEM;
     }
-    forget(&text);
-    return rc;
+    return 0;
 }
 
 static int read_origin(const struct auth_settings *settings, enum auth_key_source source,
@@ -104,7 +96,7 @@ struct provider_config *provider_config_keep(struct provider_config *config)
 void provider_config_release(struct provider_config *config)
 {
     if (config != NULL && atomic_fetch_sub(&config->references, 1) == 1) {
-        forget(&config->client_secret);
+        secret_finish(&config->client_secret);
         buf_finish(&config->ca);
         free(config);
     }

@@ -92,12 +92,11 @@ static bool check_issuer(const struct reader *reader)
 int discovery_parse(struct bytes text, const char *issuer, bool is_for_login, struct discovery *out,
                     char *error, size_t error_size)
 {
-    json_t *root = json_loadb(text.data, text.size, 0, NULL);
+    json_auto_t *root = json_loadb(text.data, text.size, 0, NULL);
     const struct reader reader = {root, issuer, error, error_size};
     struct discovery read = {0};
     bool is_valid = check_issuer(&reader) && read_url(&reader, "jwks_uri", true, read.jwks_uri) &&
                     (!is_for_login || read_login(&reader, &read));
-    json_decref(root);
     if (!is_valid) {
         return ERR_INVALID;
     }

@@ -198,40 +198,36 @@ static struct bytes member(const json_t *object, const char *name)
 int flow_read_token_response(int status, struct bytes body, struct buf *id_token,
                              struct buf *access_token, char error[PROVIDER_ERROR_BYTES_MAX])
 {
-    json_t *root = json_loadb(body.data, body.size, 0, NULL);
+    json_auto_t *root = json_loadb(body.data, body.size, 0, NULL);
     struct bytes id = member(root, "id_token");
     struct bytes access = member(root, "access_token");
-    int rc = 0;
     if (member(root, "error").size > 0) {
-        rc = quote_refusal(member(root, "error"), member(root, "error_description"), error);
+        int rc = quote_refusal(member(root, "error"), member(root, "error_description"), error);
         if (status >= 500 || status == 429) {
             (void)append_printable(error, strlen(error), bytes_of_text(" (Try again later.)"));
-            rc = ERR_IO;
+            return ERR_IO;
         }
-    } else if (status != 200 || id.size == 0) {
+        return rc;
+    }
+    if (status != 200 || id.size == 0) {
         snprintf(error, PROVIDER_ERROR_BYTES_MAX,
                  "The identity provider sent no ID token (HTTP status %d). Try again later.",
                  status);
-        rc = ERR_IO;
-    } else {
-        buf_append(id_token, id.data, id.size);
-        buf_append(access_token, access.data, access.size);
+        return ERR_IO;
     }
-    json_decref(root);
-    return rc;
+    buf_append(id_token, id.data, id.size);
+    buf_append(access_token, access.data, access.size);
+    return 0;
 }
 
 enum flow_grant flow_read_grant(const struct auth_oidc *oidc, struct bytes body)
 {
-    json_t *root = json_loadb(body.data, body.size, 0, NULL);
+    json_auto_t *root = json_loadb(body.data, body.size, 0, NULL);
     const struct bytes scopes = member(root, "scope");
     const bool lacks_profile = is_configured(oidc, "profile") && !has_scope(scopes, "profile");
-    enum flow_grant grant = FLOW_GRANT_UNSTATED;
     if (has_scope(scopes, "email") && !lacks_profile) {
-        grant = FLOW_GRANT_FULL;
-    } else if (has_scope(scopes, "openid")) { /* without it, the list is that of an API */
-        grant = FLOW_GRANT_PARTIAL;
+        return FLOW_GRANT_FULL;
     }
-    json_decref(root);
-    return grant;
+    /* Without openid, the list is that of an API. */
+    return has_scope(scopes, "openid") ? FLOW_GRANT_PARTIAL : FLOW_GRANT_UNSTATED;
 }

@@ -345,12 +345,10 @@ static void request_tokens(void *context)
         fail(login, ERR_ACCESS, "The response does not name its issuer. Log in again.", NULL);
         return;
     }
-    SCOPED(buf) header = {};
-    struct buf body = {.failed = buf_failed(&login->code)};
+    SCOPED(buf) header = {}, body = {.failed = buf_failed(&login->code)};
     flow_append_token_request(login->config, &login->discovery, buf_bytes(&login->code),
                               login->redirect_uri, &login->secrets, &header, &body);
     send_request(login, login->discovery.token_endpoint, &header, &body, on_tokens);
-    buf_finish(&body);
 }
 
 /* ---- admission ---- */

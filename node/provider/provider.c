@@ -62,8 +62,8 @@ bool provider_is_discovered(struct provider *provider)
     return is_known;
 }
 
-int provider_create(struct auth *auth, struct fetch *fetch, const char *data_dir,
-                    struct provider_config *config, struct provider **out)
+struct provider *provider_create(struct auth *auth, struct fetch *fetch, const char *data_dir,
+                                 struct provider_config *config)
 {
     struct provider *provider = NEW(struct provider);
     provider->auth = auth;
@@ -85,8 +85,7 @@ int provider_create(struct auth *auth, struct fetch *fetch, const char *data_dir
         list_init(&source->waiters);
         source_restore(source, config);
     }
-    *out = provider;
-    return 0;
+    return provider;
 }
 
 /* Called with the lock held. */

@@ -36,10 +36,11 @@ void provider_config_release(struct provider_config *config);
 
 /* ---- lifetime: one thread at a time ---- */
 
-/* Hands the saved keys to auth. Takes ownership of `config`, also on error.
- * `auth`, `fetch` and `data_dir` must outlive the provider. Errors: ERR_NOMEM. */
-[[nodiscard]] int provider_create(struct auth *auth, struct fetch *fetch, const char *data_dir,
-                                  struct provider_config *config, struct provider **out);
+/* Hands the saved keys to auth. Takes ownership of `config`. `auth`, `fetch` and `data_dir` must
+ * outlive the provider. */
+[[nodiscard]] struct provider *provider_create(struct auth *auth, struct fetch *fetch,
+                                               const char *data_dir,
+                                               struct provider_config *config);
 /* Starts fetching. Errors: ERR_NOMEM. */
 [[nodiscard]] int provider_start(struct provider *provider);
 /* Call it after auth_commit() of the same settings. Takes ownership of `config`. */

@@ -1,6 +1,7 @@
 /* The thread of one key source: discovery, keys, the cache file, and those who wait for a fetch. */
 #include "base/errors.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/text_file.h"
 #include "base/thread.h"
 #include "provider/provider_internal.h"
@@ -342,9 +343,9 @@ bool provider_await_keys(struct provider *provider, enum auth_key_source kind,
 {
     struct source *source = &provider->sources[kind];
     pthread_mutex_lock(&provider->lock);
-    struct waiter *waiter = has_fetch_to_await(source) ? malloc(sizeof(*waiter)) : NULL;
-    bool is_waiting = waiter != NULL;
+    const bool is_waiting = has_fetch_to_await(source);
     if (is_waiting) {
+        struct waiter *waiter = NEW(struct waiter);
         *waiter = (struct waiter){.done = done, .context = context};
         list_push_back(&source->waiters, &waiter->link);
         source->waiter_count++;

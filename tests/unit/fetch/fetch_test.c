@@ -78,8 +78,7 @@ static void test_requests_are_limited_in_number_and_time_and_end_with_the_client
 {
     char url[64];
     int fd = listen_silently(url, sizeof(url));
-    struct fetch *fetch;
-    assert_int_equal(fetch_create(&fetch), 0);
+    struct fetch *fetch = fetch_create();
     int results[FETCH_REQUESTS_MAX] = {0};
     struct fetch_request request = {.url = url, .response_bytes_max = 1, .timeout_ms = 3600000};
     for (size_t i = 1; i < FETCH_REQUESTS_MAX; i++) {
@@ -106,8 +105,7 @@ static void test_a_header_with_a_line_break_is_refused(void **state)
 {
     char url[64];
     int fd = listen_silently(url, sizeof(url));
-    struct fetch *fetch;
-    assert_int_equal(fetch_create(&fetch), 0);
+    struct fetch *fetch = fetch_create();
     const struct fetch_request request = {
         .url = url, .headers = {"A: b\r\nC: d"}, .response_bytes_max = 1, .timeout_ms = 1};
     assert_int_equal(fetch_start(fetch, &request, note_result, NULL), ERR_INVALID);
