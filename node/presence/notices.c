@@ -1,6 +1,7 @@
 /* What watchers are told: who came and went, at most twice a second, and signals at once. */
 #include "base/base64.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "presence/presence_internal.h"
 #include "json/json.h"
 
@@ -32,20 +33,18 @@ void presence_notice_unref(struct presence_notice *notice)
 
 static struct presence_notice *create_notice(const char *method, struct bytes channel_id)
 {
-    struct presence_notice *notice = calloc(1, sizeof(*notice));
-    if (notice != NULL) {
-        atomic_init(&notice->references, 1);
-        notice->method = method;
-        buf_append_text(&notice->members, "\"channelId\":");
-        json_append_string(&notice->members, channel_id);
-    }
+    struct presence_notice *notice = NEW(struct presence_notice);
+    atomic_init(&notice->references, 1);
+    notice->method = method;
+    buf_append_text(&notice->members, "\"channelId\":");
+    json_append_string(&notice->members, channel_id);
     return notice;
 }
 
 /* Frees a notice that lacks memory, and returns NULL. */
 static struct presence_notice *check_notice(struct presence_notice *notice)
 {
-    if (notice != NULL && (buf_failed(&notice->members) || buf_failed(&notice->signal))) {
+    if (buf_failed(&notice->members) || buf_failed(&notice->signal)) {
         presence_notice_unref(notice);
         return NULL;
     }
@@ -71,11 +70,9 @@ static struct presence_notice *create_change(const struct presence_channel *chan
                                              struct names *joined, struct names *left)
 {
     struct presence_notice *notice = create_notice("presence", bytes_of_text(channel->id));
-    if (notice != NULL) {
-        buf_printf(&notice->members, ",\"joined\":[%s],\"left\":[%s],\"count\":%u",
-                   buf_text(&joined->text), buf_text(&left->text), channel->count);
-        notice->members.failed |= buf_failed(&joined->text) || buf_failed(&left->text);
-    }
+    buf_printf(&notice->members, ",\"joined\":[%s],\"left\":[%s],\"count\":%u",
+               buf_text(&joined->text), buf_text(&left->text), channel->count);
+    notice->members.failed |= buf_failed(&joined->text) || buf_failed(&left->text);
     return check_notice(notice);
 }
 
@@ -224,19 +221,17 @@ uint64_t presence_tell(struct presence *presence, uint64_t now_ns)
 static struct presence_notice *create_signal(const struct presence_signal *signal)
 {
     struct presence_notice *notice = create_notice("signal", signal->channel_id);
-    if (notice != NULL) {
-        buf_append_text(&notice->members, ",\"userId\":");
-        json_append_string(&notice->members, signal->user_id);
-        buf_append_text(&notice->members, ",\"kind\":");
-        json_append_string(&notice->members, signal->kind);
-        buf_append_text(&notice->members, ",\"data\":\"");
-        base64_append(&notice->members, signal->data, BASE64_PADDED);
-        buf_append_byte(&notice->members, '"');
-        buf_append(&notice->signal, signal->user_id.data, signal->user_id.size);
-        buf_append_byte(&notice->signal, 0);
-        buf_append(&notice->signal, signal->kind.data, signal->kind.size);
-        buf_append_byte(&notice->signal, 0);
-    }
+    buf_append_text(&notice->members, ",\"userId\":");
+    json_append_string(&notice->members, signal->user_id);
+    buf_append_text(&notice->members, ",\"kind\":");
+    json_append_string(&notice->members, signal->kind);
+    buf_append_text(&notice->members, ",\"data\":\"");
+    base64_append(&notice->members, signal->data, BASE64_PADDED);
+    buf_append_byte(&notice->members, '"');
+    buf_append(&notice->signal, signal->user_id.data, signal->user_id.size);
+    buf_append_byte(&notice->signal, 0);
+    buf_append(&notice->signal, signal->kind.data, signal->kind.size);
+    buf_append_byte(&notice->signal, 0);
     return check_notice(notice);
 }
 

@@ -111,17 +111,15 @@ static bool is_busy(const struct presence *presence)
 
 uint64_t presence_spread(struct presence *presence, uint64_t now_ns)
 {
+    SCOPED(buf) records = {};
     if (presence->options.member_count == 1) {
-        struct buf none = {0};
-        take_changes(presence, &none);
-        buf_finish(&none);
+        take_changes(presence, &records);
         buf_reset(&presence->signals);
         return list_is_empty(&presence->changed) ? UINT64_MAX : now_ns;
     }
     if (presence->spread_ns != 0 && now_ns < presence->spread_ns + SPREAD_NS) {
         return presence->spread_ns + (is_busy(presence) ? SPREAD_NS : BEGIN_NS);
     }
-    struct buf records = {0};
     take_changes(presence, &records);
     buf_append(&records, presence->signals.data, presence->signals.size);
     buf_reset(&presence->signals);
@@ -134,7 +132,6 @@ uint64_t presence_spread(struct presence *presence, uint64_t now_ns)
         }
         spread_to(presence, i, buf_bytes(&records), now_ns);
     }
-    buf_finish(&records);
     presence->spread_ns = now_ns;
     return now_ns + (is_busy(presence) ? SPREAD_NS : BEGIN_NS);
 }

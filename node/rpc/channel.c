@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/isolation.h"
+#include "base/memory.h"
 #include "base/unconst.h"
 #include "rpc/rpc_internal.h"
 
@@ -121,44 +122,32 @@ int rpc_channel_create(struct rpc_loop *loop, const struct rpc_channel_options *
     if (isolation_is_on()) {
         return ERR_ACCESS;
     }
-    struct rpc_channel *channel = calloc(1, sizeof(*channel));
-    if (channel == NULL) {
-        return ERR_NOMEM;
-    }
-    channel->loop = loop;
-    channel->receive_bytes_max = options->receive_bytes_max;
-    atomic_init(&channel->calls, 0);
-    if (options->authorization != NULL) {
-        channel->authorization = strdup(options->authorization);
-        if (channel->authorization == NULL) {
-            free(channel);
-            return ERR_NOMEM;
-        }
-    }
-    char *target = NULL;
+    SCOPED(buf) target = {};
     struct rpc_args args = {.count = 0};
     add_args(&args, options);
     if (options->target != NULL) {
         rpc_args_add_text(&args, GRPC_ARG_DEFAULT_AUTHORITY, options->address);
-        target = strdup(options->target);
-    } else if (asprintf(&target, "%s%s", target_scheme(options->address), options->address) < 0) {
-        target = NULL;
+        buf_append_text(&target, options->target);
+    } else {
+        buf_printf(&target, "%s%s", target_scheme(options->address), options->address);
     }
-    if (target == NULL) {
-        free(channel->authorization);
-        free(channel);
+    const char *target_text = buf_text(&target);
+    char *authorization = options->authorization != NULL ? strdup(options->authorization) : NULL;
+    const bool has_memory =
+        !buf_failed(&target) && (authorization != NULL || options->authorization == NULL);
+    grpc_channel_credentials *credentials = has_memory ? create_credentials(options) : NULL;
+    if (credentials == NULL) {
+        free(authorization);
         return ERR_NOMEM;
     }
     const grpc_channel_args grpc_args = {args.count, args.list};
-    grpc_channel_credentials *credentials = create_credentials(options);
-    if (credentials == NULL) {
-        free(target);
-        free(channel);
-        return ERR_NOMEM;
-    }
-    channel->grpc = grpc_channel_create(target, credentials, &grpc_args);
+    struct rpc_channel *channel = NEW(struct rpc_channel);
+    channel->loop = loop;
+    channel->receive_bytes_max = options->receive_bytes_max;
+    channel->authorization = authorization;
+    atomic_init(&channel->calls, 0);
+    channel->grpc = grpc_channel_create(target_text, credentials, &grpc_args);
     grpc_channel_credentials_release(credentials);
-    free(target);
     *out = channel;
     return 0;
 }

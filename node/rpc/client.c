@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/list.h"
+#include "base/memory.h"
 #include "rpc/rpc_internal.h"
 
 #include <grpc/support/alloc.h>
@@ -288,10 +289,7 @@ static int copy_metadata(struct rpc_client_call *call, const struct rpc_client_o
 static int create_call(struct rpc_channel *channel, const struct rpc_client_options *options,
                        const struct rpc_client_events *events, struct rpc_client_call **out)
 {
-    struct rpc_client_call *call = calloc(1, sizeof(*call));
-    if (call == NULL) {
-        return ERR_NOMEM;
-    }
+    struct rpc_client_call *call = NEW(struct rpc_client_call);
     call->channel = channel;
     call->events = *events;
     atomic_init(&call->references, 2); /* the caller's and the loop's */

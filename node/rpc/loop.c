@@ -7,6 +7,7 @@
 #include "base/errors.h"
 #include "base/list.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/thread.h"
 #include "rpc/rpc_internal.h"
 
@@ -587,10 +588,7 @@ int rpc_loop_create(const char *name, struct rpc_loop **out)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     CHECK(strlen(name) <= THREAD_NAME_MAX);
-    struct rpc_loop *loop = calloc(1, sizeof(*loop));
-    if (loop == NULL) {
-        return ERR_NOMEM;
-    }
+    struct rpc_loop *loop = NEW(struct rpc_loop);
     pthread_once(&once, prepare_grpc);
     grpc_init();
     pthread_mutex_init(&loop->lock, NULL);
@@ -618,10 +616,7 @@ int rpc_loop_create(const char *name, struct rpc_loop **out)
 int rpc_loop_share(struct rpc_loop *host, struct rpc_loop **out)
 {
     CHECK(host->host == NULL);
-    struct rpc_loop *loop = calloc(1, sizeof(*loop));
-    if (loop == NULL) {
-        return ERR_NOMEM;
-    }
+    struct rpc_loop *loop = NEW(struct rpc_loop);
     loop->host = host;
     pthread_cond_init(&loop->drained, NULL);
     *out = loop;

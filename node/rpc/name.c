@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/isolation.h"
+#include "base/memory.h"
 #include "base/thread.h"
 
 #include <arpa/inet.h>
@@ -240,10 +241,7 @@ int rpc_name_create(const char *address, void (*on_found)(void *context), void *
     if (address_split(address, &parsed, NULL) != 0) {
         return ERR_INVALID;
     }
-    struct rpc_name *name = calloc(1, sizeof(*name));
-    if (name == NULL) {
-        return ERR_NOMEM;
-    }
+    struct rpc_name *name = NEW(struct rpc_name);
     name->address = parsed;
     name->references = 1;
     name->on_found = on_found;

@@ -16,7 +16,7 @@ struct rpc_name;
 
 /* `address` is host:port as address_split() has it; an IP address needs no look-up. `on_found` (may
  * be NULL) is called on the look-up's thread if a look-up found other addresses than before, or
- * none. It must not block or call functions of the name. Errors: ERR_NOMEM, ERR_INVALID. */
+ * none. It must not block or call functions of the name. Errors: ERR_INVALID. */
 int rpc_name_create(const char *address, void (*on_found)(void *context), void *context,
                     struct rpc_name **out);
 /* on_found is not called afterwards. Does not wait for a running look-up. Accepts NULL. */

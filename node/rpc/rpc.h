@@ -24,7 +24,7 @@
 struct rpc_loop;
 
 /* Starts a thread named `name` (15 characters at most). The first loop calls grpc_init().
- * Errors: ERR_NOMEM, ERR_IO. */
+ * Errors: ERR_IO. */
 int rpc_loop_create(const char *name, struct rpc_loop **out);
 /* Creates a loop on the thread of `host`, which must outlive it. gRPC's poller lets one thread at a
  * time wait for all connections, so that two threads would wake each other for each event. Errors:
@@ -157,7 +157,7 @@ struct rpc_client_options {
 };
 
 /* Starts a call with one request and one answer. Sets `out` before the first callback. Errors (no
- * callback then): ERR_NOMEM; ERR_INVALID (metadata that HTTP/2 cannot carry, or too much). */
+ * callback then): ERR_INVALID (metadata that HTTP/2 cannot carry, or too much). */
 int rpc_unary(struct rpc_channel *channel, const struct rpc_client_options *options,
               struct bytes request, const struct rpc_client_events *events,
               struct rpc_client_call **out);

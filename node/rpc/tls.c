@@ -1,6 +1,7 @@
 /* TLS to the nodes that this one dials. gRPC's C core shakes hands and encrypts. Which certificates
  * are good is decided by tls/nodes.h. */
 #include "base/check.h"
+#include "base/memory.h"
 #include "rpc/rpc_internal.h"
 #include "tls/nodes.h"
 
@@ -81,10 +82,7 @@ static void destroy_verifier(void *context)
 
 grpc_channel_credentials *rpc_node_credentials(struct tls_nodes *nodes, const char *name)
 {
-    struct verifier *verifier = calloc(1, sizeof(*verifier));
-    if (verifier == NULL) {
-        return NULL;
-    }
+    struct verifier *verifier = NEW(struct verifier);
     verifier->external = (grpc_tls_certificate_verifier_external){
         .user_data = verifier,
         .verify = verify_server,

@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "tls/tickets.h"
 
 #include <openssl/err.h>
@@ -115,14 +116,13 @@ static void build_chain_for_clients(struct tls_chain *chain, const struct tls_ma
 
 static struct tls_identity *identity_of(const struct tls_material *material)
 {
-    struct tls_identity *identity = calloc(1, sizeof(*identity));
-    SSL_CTX *context = identity != NULL ? create_context(material) : NULL;
+    SSL_CTX *context = create_context(material);
     if (context == NULL) {
-        free(identity);
         return NULL;
     }
     struct tls_chain chain;
     build_chain_for_clients(&chain, material);
+    struct tls_identity *identity = NEW(struct tls_identity);
     *identity = (struct tls_identity){context, tls_chain_expires_ms(&chain)};
     return identity;
 }
@@ -174,7 +174,7 @@ static int check_for_clients(const struct tls_material *material, const struct t
 static int create_identity(const struct tls_files *files, bool is_reload, struct tls_identity **out,
                            char *error, size_t error_size)
 {
-    struct tls_material material;
+    SCOPED(tls_material) material = {};
     int rc = tls_material_init(&material, files, error, error_size);
     if (rc != 0) {
         return rc;
@@ -183,40 +183,34 @@ static int create_identity(const struct tls_files *files, bool is_reload, struct
     rc = check_for_clients(&material, files, reason, sizeof(reason));
     if (rc != 0 && is_reload) {
         snprintf(error, error_size, "%s", reason);
-        goto finish_material;
+        return rc;
     }
     if (rc != 0) { /* the node still has its peers, and its clock may be wrong */
         log_warn("tls", "clients will refuse this node's certificate, or be refused",
                  LOG_STR("event", "certificate_unusable"), LOG_STR("reason", reason));
-        rc = 0;
     }
     struct tls_identity *identity = identity_of(&material);
     if (identity == NULL) {
         snprintf(error, error_size, "%s: cannot be used: %s", files->cert_file, tls_failure());
-        rc = ERR_INVALID;
-        goto finish_material;
+        return ERR_INVALID;
     }
     *out = identity;
-finish_material:
-    tls_material_finish(&material);
-    return rc;
+    return 0;
 }
 
 /* ---- life ---- */
 
 struct tls *tls_create_empty(void)
 {
-    struct tls *tls = calloc(1, sizeof(*tls));
-    if (tls != NULL) {
-        pthread_mutex_init(&tls->lock, NULL);
-    }
+    struct tls *tls = NEW(struct tls);
+    pthread_mutex_init(&tls->lock, NULL);
     return tls;
 }
 
 int tls_create(const struct tls_files *files, struct tls **out, char *error, size_t error_size)
 {
     struct tls *tls = tls_create_empty();
-    if (tls == NULL || tls_tickets_init(&tls->tickets) != 0) {
+    if (tls_tickets_init(&tls->tickets) != 0) {
         tls_destroy(tls);
         snprintf(error, error_size, "%s: out of memory", files->cert_file);
         return ERR_NOMEM;

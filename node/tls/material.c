@@ -150,10 +150,7 @@ int tls_material_parse(struct tls_material *material, struct bytes pem)
 
 void tls_material_finish(struct tls_material *material)
 {
-    if (material->key_pem.data != NULL) {
-        OPENSSL_cleanse(material->key_pem.data, material->key_pem.capacity);
-    }
-    buf_finish(&material->key_pem);
+    secret_finish(&material->key_pem);
     buf_finish(&material->cert_pem);
     buf_finish(&material->ca_pem);
     X509_free(material->cert);

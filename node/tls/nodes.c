@@ -124,15 +124,8 @@ int tls_nodes_create(const struct tls_files *files, struct tls_nodes **out, char
     if (rc != 0) {
         return rc;
     }
-    struct tls_nodes *nodes = calloc(1, sizeof(*nodes));
-    struct tls *server = nodes != NULL ? tls_create_empty() : NULL;
-    if (server == NULL) {
-        free(nodes);
-        tls_nodes_discard(identity);
-        snprintf(error, error_size, "%s: out of memory", files->cert_file);
-        return ERR_NOMEM;
-    }
-    nodes->server = server;
+    struct tls_nodes *nodes = NEW(struct tls_nodes);
+    nodes->server = tls_create_empty();
     pthread_mutex_init(&nodes->lock, NULL);
     tls_nodes_commit(nodes, identity);
     *out = nodes;

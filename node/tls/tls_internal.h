@@ -73,7 +73,7 @@ struct tls_identity {
 /* Returns one for the peers' port, or NULL with tls_failure(). It demands a certificate, but does
  * not verify it: tls_nodes_verify_caller() does, so that a refused node gets the reason. */
 struct tls_identity *tls_identity_for_nodes(const struct tls_material *material);
-/* Returns a `struct tls` that awaits tls_commit(), or NULL if out of memory. */
+/* Returns a `struct tls` that awaits tls_commit(). */
 struct tls *tls_create_empty(void);
 /* Returns a connection's state with the certificate in use, or NULL if out of memory. `protocol` is
  * what the client has to agree to, and outlives the state. */
