@@ -765,15 +765,14 @@ static int check_language(struct config_reader *reader, const char *language, si
     for (; *name != NULL && strcmp(*name, language) != 0; name++) {
         buf_printf(&known, "%s%s", known.size > 0 ? ", " : "", *name);
     }
-    int rc = 0;
-    if (*name == NULL) {
-        char key[64];
-        snprintf(key, sizeof(key), "search.languages[%zu]", position);
-        rc = config_reader_fail(reader, config_reader_line(reader, language), key,
-                                "\"%s\" is not a known language: use one of %s", language,
-                                buf_text(&known));
+    if (*name != NULL) {
+        return 0;
     }
-    return rc;
+    char key[64];
+    snprintf(key, sizeof(key), "search.languages[%zu]", position);
+    return config_reader_fail(reader, config_reader_line(reader, language), key,
+                              "\"%s\" is not a known language: use one of %s", language,
+                              buf_text(&known));
 }
 
 static int check_default_language(struct config_reader *reader, const char *tag)

@@ -144,18 +144,18 @@ static uint64_t digest_lines(const char *path)
     struct stat status;
     SCOPED(buf) text = {};
     char error[CONFIG_ERROR_BYTES_MAX];
-    uint64_t sum = 0;
-    if (stat(path, &status) == 0 && S_ISREG(status.st_mode) &&
-        text_file_read(path, FILE_BYTES_MAX, &text, error, sizeof(error)) == 0) {
-        sum = 1;
-        for (const char *at = buf_text(&text); *at != '\0';) {
-            const size_t size = strcspn(at, "\n");
-            const struct bytes line = text_trim((struct bytes){at, size});
-            if (line.size > 0 && *(const char *)line.data != '#') {
-                sum += checksum64(line.data, line.size);
-            }
-            at += size + (at[size] == '\n');
+    if (stat(path, &status) != 0 || !S_ISREG(status.st_mode) ||
+        text_file_read(path, FILE_BYTES_MAX, &text, error, sizeof(error)) != 0) {
+        return 0;
+    }
+    uint64_t sum = 1;
+    for (const char *at = buf_text(&text); *at != '\0';) {
+        const size_t size = strcspn(at, "\n");
+        const struct bytes line = text_trim((struct bytes){at, size});
+        if (line.size > 0 && *(const char *)line.data != '#') {
+            sum += checksum64(line.data, line.size);
         }
+        at += size + (at[size] == '\n');
     }
     return sum;
 }

@@ -443,7 +443,7 @@ static int write_file(struct salvage *salvage, const char *path)
     if (rc != 0) {
         return fail_write(salvage, error_text(rc));
     }
-    struct buf piece = {0};
+    SCOPED(buf) piece = {};
     for (uint64_t at = 0; rc == 0 && at < salvage->source.bytes; at += piece.size) {
         buf_reset(&piece);
         rc = backup_source_read(&salvage->source, &piece);
@@ -457,7 +457,6 @@ static int write_file(struct salvage *salvage, const char *path)
     if (rc == 0) {
         rc = fs->ops->sync(fs, file);
     }
-    buf_finish(&piece);
     fs->ops->close(fs, file);
     return rc == 0 || rc == ERR_CLOSED ? rc : fail_write(salvage, error_text(rc));
 }

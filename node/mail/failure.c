@@ -11,11 +11,10 @@
 
 void smtp_fail(struct mail *mail, enum mail_outcome outcome, const char *lead, const char *words)
 {
-    struct buf line = {0};
+    SCOPED(buf) line = {};
     buf_append_text(&line, lead);
     format_line(&line, bytes_of_text(words), MAIL_ERROR_BYTES_MAX);
     (void)snprintf(mail->error, sizeof(mail->error), "%s", buf_text(&line));
-    buf_finish(&line);
     mail->outcome = outcome;
     mail->retry_after_s = 0;
     mail->limit = MAIL_LIMIT_NONE;
@@ -46,7 +45,7 @@ static void explain_refusal(struct mail *mail, const struct smtp_failure *failur
     const struct mail_relay *relay = failure->relay;
     const struct refusal refusal = refusal_classify(
         failure->transcript, (const char *)relay->from_address.data, relay->user.size > 0);
-    struct buf words = {0};
+    SCOPED(buf) words = {};
     char reply[REPLY_BYTES_MAX];
     memcpy(reply, failure->transcript->reply, sizeof(reply));
     hide_codes(mail, reply);
@@ -58,7 +57,6 @@ static void explain_refusal(struct mail *mail, const struct smtp_failure *failur
     }
     buf_append_text(&words, rest);
     smtp_fail(mail, refusal.outcome, refusal.lead, buf_text(&words));
-    buf_finish(&words);
     mail->retry_after_s = refusal.retry_after_s;
     mail->limit = refusal.limit;
 }

@@ -90,7 +90,7 @@ struct mail {
 };
 
 /* `purpose` is a static word, and `user_id` the recipient's account or empty: both are for reports
- * of failures. A mail to an invalid address is MAIL_REJECTED. Returns NULL without memory. */
+ * of failures. A mail to an invalid address is MAIL_REJECTED. */
 struct mail *mail_create(enum mail_lane lane, const char *purpose, struct bytes to,
                          struct bytes user_id);
 /* Accepts NULL. */

@@ -2,6 +2,7 @@
  * the relay considers a mail, even in a multi handle. */
 #include "base/errors.h"
 #include "base/fair_queue.h"
+#include "base/memory.h"
 #include "base/thread.h"
 #include "mail/failure.h"
 #include "mail/pacing.h"
@@ -369,11 +370,10 @@ void mailer_set_relay(struct mailer *mailer, struct mail_relay *relay)
 int mailer_create(void (*on_attempt)(void *context, const struct mail *mail), void *context,
                   struct mailer **out)
 {
-    struct mailer *mailer = calloc(1, sizeof(*mailer));
-    if (mailer == NULL || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-        free(mailer);
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
         return ERR_NOMEM;
     }
+    struct mailer *mailer = NEW(struct mailer);
     mailer->on_attempt = on_attempt;
     mailer->context = context;
     atomic_init(&mailer->stop_ns, UINT64_MAX);

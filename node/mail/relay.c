@@ -63,24 +63,22 @@ static int read_from(struct mail_relay *relay, const char *from, char *error, si
 static int read_credentials(struct mail_relay *relay, const char *path, char *error,
                             size_t error_size)
 {
-    SCOPED(buf) file = {};
+    SCOPED_SECRET file = {};
     int rc = secret_file_read(path, CREDENTIALS_BYTES_MAX, &file, error, error_size);
+    if (rc != 0) {
+        return rc;
+    }
     const struct bytes line = text_trim(bytes_of_text(buf_text(&file)));
     const char *end = (const char *)line.data + line.size;
     const char *colon = memchr(line.data, ':', line.size);
-    if (rc == 0 && (colon == NULL || colon == line.data || colon + 1 == end ||
-                    memchr(line.data, '\n', line.size) != NULL)) {
+    if (colon == NULL || colon == line.data || colon + 1 == end ||
+        memchr(line.data, '\n', line.size) != NULL) {
         (void)snprintf(error, error_size, "%s: must have one line, USER:PASSWORD", path);
-        rc = ERR_INVALID;
+        return ERR_INVALID;
     }
-    if (rc == 0) {
-        set_text(&relay->user, trim_between(line.data, colon));
-        set_text(&relay->password, (struct bytes){colon + 1, (size_t)(end - colon - 1)});
-    }
-    if (file.data != NULL) {
-        explicit_bzero(file.data, file.size);
-    }
-    return rc;
+    set_text(&relay->user, trim_between(line.data, colon));
+    set_text(&relay->password, (struct bytes){colon + 1, (size_t)(end - colon - 1)});
+    return 0;
 }
 
 static enum relay_tls choose_tls(const struct mail_relay_options *options)
@@ -174,14 +172,11 @@ void mail_relay_release(struct mail_relay *relay)
     if (relay == NULL || atomic_fetch_sub(&relay->references, 1) > 1) {
         return;
     }
-    if (relay->password.data != NULL) {
-        explicit_bzero(relay->password.data, relay->password.size);
-    }
     buf_finish(&relay->url);
     buf_finish(&relay->from_name);
     buf_finish(&relay->from_address);
     buf_finish(&relay->user);
-    buf_finish(&relay->password);
+    secret_finish(&relay->password);
     buf_finish(&relay->ca);
     free(relay);
 }

@@ -168,7 +168,7 @@ static void add_handle(struct s3 *s3, struct s3_slot *slot)
     const struct s3_call *call = slot->call;
     CURL *easy = slot->easy;
     uint8_t empty_sha256[S3_SHA256_BYTES];
-    struct buf url = {0};
+    SCOPED(buf) url = {};
     append_url(&s3->options, slot, &url);
     struct s3_request request = {
         .method = method_of(slot),
@@ -190,7 +190,6 @@ static void add_handle(struct s3 *s3, struct s3_slot *slot)
         !buf_failed(&url) && s3_request_prepare(easy, &request, s3->secrets, &slot->headers) == 0 &&
         (!url_is_loopback(s3->options.endpoint) || EASY_SET(CURLOPT_PROXY, "")) &&
         set_callbacks(easy, slot);
-    buf_finish(&url);
     const enum transfer_kind kind = request.method == S3_GET || request.method == S3_LIST
                                         ? TRANSFER_READS_BUCKET
                                         : TRANSFER_ACTS;

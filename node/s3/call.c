@@ -87,11 +87,11 @@ int s3_list_page(struct s3 *s3, const char *after, size_t shared_bytes, struct b
     struct s3_call model = {
         .s3 = s3, .method = S3_LIST, .size = shared_bytes, .is_page = true, .events = *events};
     buf_append(&model.token, token.data, token.size);
-    const int rc = buf_failed(&model.token) ? ERR_NOMEM : start(&model, after, out);
-    if (rc != 0) {
+    if (buf_failed(&model.token)) {
         buf_finish(&model.token);
+        return ERR_NOMEM;
     }
-    return rc;
+    return start(&model, after, out);
 }
 
 /* Under the lock. */

@@ -5,6 +5,7 @@
 #include "auth/secret_file.h"
 #include "base/ascii.h"
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/text_file.h"
 
 #include <stdio.h>
@@ -164,12 +165,11 @@ static int parse(struct parser *parser, const char *text)
 int s3_secrets_read(const char *credentials_file, const char *ca_file, struct s3_secrets **out,
                     char *error, size_t error_size)
 {
-    struct buf text = {0};
-    struct s3_secrets *secrets = calloc(1, sizeof(*secrets));
+    SCOPED_SECRET text = {};
+    struct s3_secrets *secrets = NEW(struct s3_secrets);
     snprintf(error, error_size, "%s: out of memory", credentials_file);
-    int rc = secrets == NULL ? ERR_NOMEM
-                             : secret_file_read(credentials_file, S3_CREDENTIALS_FILE_BYTES_MAX,
-                                                &text, error, error_size);
+    int rc =
+        secret_file_read(credentials_file, S3_CREDENTIALS_FILE_BYTES_MAX, &text, error, error_size);
     if (rc == 0) {
         struct parser parser = {
             .path = credentials_file, .secrets = secrets, .error = error, .error_size = error_size};
@@ -179,10 +179,6 @@ int s3_secrets_read(const char *credentials_file, const char *ca_file, struct s3
     if (rc == 0 && ca_file[0] != '\0') {
         rc = pem_file_read_certificates(ca_file, &secrets->ca, error, error_size);
     }
-    if (text.data != NULL) {
-        explicit_bzero(text.data, text.size);
-    }
-    buf_finish(&text);
     if (rc != 0) {
         s3_secrets_destroy(secrets);
         return rc;

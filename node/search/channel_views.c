@@ -2,11 +2,8 @@
 #include "search/channel_views.h"
 
 #include "base/errors.h"
-#include "base/memory.h"
 #include "chat/accounts/account.h"
 #include "chat/channels/conversation.h"
-
-#include <stdlib.h>
 
 static const struct view unreadable;
 
@@ -19,18 +16,14 @@ int channel_views_init(struct channel_views *views, struct channels *channels,
                                     .count = channels->count,
                                     .last_public = channels->last_public};
     pthread_mutex_unlock(&channels->lock);
-    views->by_ordinal = (const struct view **)calloc(views->count + 1, sizeof(struct view *));
+    views->by_ordinal =
+        (const struct view **)arena_array(&views->memory, views->count + 1, sizeof(struct view *));
     return views->by_ordinal != NULL ? 0 : ERR_NOMEM;
 }
 
 void channel_views_finish(struct channel_views *views)
 {
-    while (views->readable != NULL) {
-        struct view *view = views->readable;
-        views->readable = view->next;
-        free(view);
-    }
-    free((void *)views->by_ordinal);
+    arena_finish(&views->memory);
 }
 
 /* Accepts NULL. */
@@ -47,7 +40,7 @@ static int look_up(struct channel_views *views, const struct indexed_channel *ch
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    struct view *view = NEW(struct view);
+    struct view *view = ARENA_NEW(&views->memory, struct view);
     *view = (struct view){views->readable, channel->ordinal, info.first_sequence,
                           channel_key_of(&info)};
     view->key.id = id;

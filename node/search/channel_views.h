@@ -2,6 +2,7 @@
 #ifndef RAFTOGRAM_SEARCH_CHANNEL_VIEWS_H
 #define RAFTOGRAM_SEARCH_CHANNEL_VIEWS_H
 
+#include "base/arena.h"
 #include "search/channels.h"
 #include "search/search.h"
 
@@ -21,6 +22,7 @@ struct channel_views {
     const struct indexed_channel *last_public;
     struct view *readable; /* a list of those found so far */
     size_t readable_count;
+    struct arena memory;
 };
 
 /* Errors: ERR_NOMEM. Finish them in every case. */

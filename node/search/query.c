@@ -133,12 +133,11 @@ static int add_forms(struct query *query, struct bytes text, struct bytes word)
 /* Adds a term outside quotes, or the text between two quotes. Either is a phrase. */
 static int add_part(struct query *query, struct bytes text, bool is_quoted, bool has_star)
 {
-    struct buf signed_words = {0};
+    SCOPED(buf) signed_words = {};
     const size_t begin = query->patterns.size;
     buf_reset(&query->folded);
     bool is_prefix = words_fold_signed(text, &query->folded, &signed_words) && has_star;
     if (buf_failed(&query->folded) || buf_failed(&signed_words)) {
-        buf_finish(&signed_words);
         return ERR_NOMEM;
     }
     struct bytes rest = buf_bytes(&query->folded);
@@ -153,7 +152,6 @@ static int add_part(struct query *query, struct bytes text, bool is_quoted, bool
     for (rest = buf_bytes(&signed_words); words_next(&rest, &word);) {
         add_pattern(query, word, false);
     }
-    buf_finish(&signed_words);
     if (query->patterns.size > begin) {
         buf_append_byte(&query->patterns, '\0');
     }
