@@ -42,10 +42,9 @@ int chat_is_activity_new(struct chat *chat, struct bytes user_id, uint64_t day_m
     if (rc != 0) {
         return rc;
     }
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     rc = chat_find_account(chat, user_id, &memory, &account);
-    buf_finish(&memory);
     if (rc != 0 && rc != ERR_NOT_FOUND) {
         return rc;
     }

@@ -71,11 +71,11 @@ int chat_next_group(struct chat *chat, struct bytes after_id, struct buf *out)
         after_id.size > 0 ? RECORD_KEY(group_record, after_id) : (struct record_key){0};
     SCOPED(buf) name = {};
     int rc = chat_next_record(chat, &groups, &key, &name);
-    if (rc == 0) {
-        const struct bytes id = {key.data + groups.size, key.size - groups.size};
-        rc = append_group(chat, id, buf_bytes(&name), out);
+    if (rc != 0) {
+        return rc;
     }
-    return rc;
+    const struct bytes id = {key.data + groups.size, key.size - groups.size};
+    return append_group(chat, id, buf_bytes(&name), out);
 }
 
 int chat_list_group_channels(struct chat *chat, struct bytes channels, struct buf *out)
@@ -122,11 +122,12 @@ int chat_find_group_step(struct chat *chat, struct buf *out)
     struct key_parts parts;
     struct group_task task;
     int rc = chat_next_record(chat, &tasks, &key, &value);
-    if (rc == 0) {
-        rc = record_key_parse(&group_task_record, record_key_bytes(&key), &parts) &&
-                     RECORD_DECODE(group_task_record, buf_bytes(&value), &task) == 0
-                 ? append_step(parts.number, task, out)
-                 : ERR_CORRUPT;
+    if (rc != 0) {
+        return rc;
     }
-    return rc;
+    if (!record_key_parse(&group_task_record, record_key_bytes(&key), &parts) ||
+        RECORD_DECODE(group_task_record, buf_bytes(&value), &task) != 0) {
+        return ERR_CORRUPT;
+    }
+    return append_step(parts.number, task, out);
 }

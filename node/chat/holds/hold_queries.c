@@ -74,14 +74,13 @@ int hold_scope_check(struct chat *chat, const struct hold_scope *scope, uint64_t
     const struct record_key traces = RECORD_PREFIX(hold_trace_record, life);
     struct hold_coverage found = {0};
     struct record_key key = {0};
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     int rc = check_named(chat, scope, life, &value, &found);
     rc = rc == 0 ? check_named(chat, scope, HOLD_EVERY_LIFE, &value, &found) : rc;
     while (rc == 0 && !(found.is_covered && found.is_covered_by_other)) {
         rc = chat_next_record(chat, &traces, &key, NULL);
         rc = rc == 0 ? check_traced(chat, scope, &key, &value, &found) : rc;
     }
-    buf_finish(&value);
     if (rc != 0 && rc != ERR_NOT_FOUND) {
         return rc;
     }
@@ -145,6 +144,5 @@ int chat_list_streamed_texts(struct chat *chat, uint64_t life, uint64_t sequence
     if (rc == 0 && text.size > 0) {
         account_list_add(out, buf_bytes(&text));
     }
-    rc = rc == 0 && (buf_failed(&text) || buf_failed(out)) ? ERR_NOMEM : rc;
-    return rc;
+    return rc == 0 && (buf_failed(&text) || buf_failed(out)) ? ERR_NOMEM : rc;
 }

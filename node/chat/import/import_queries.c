@@ -39,13 +39,12 @@ static int find_source(struct chat *chat, const struct account_change *change, s
 static int find_taken(struct chat *chat, const struct account_change *change, struct bytes id)
 {
     uint8_t key[ACCOUNT_KEY_BYTES];
-    struct buf memory = {0};
+    SCOPED(buf) memory = {};
     struct account account;
     struct account_standing standing;
     account_subject_key(id, key);
     int rc =
         account_list_has(change->reserved, id) ? 0 : chat_find_account(chat, id, &memory, &account);
-    buf_finish(&memory);
     rc = rc == ERR_NOT_FOUND ? chat_find_past_member(chat, key) : rc;
     rc = rc == ERR_NOT_FOUND ? chat_find_group(chat, id) : rc;
     if (rc != ERR_NOT_FOUND) {
@@ -78,15 +77,16 @@ int chat_preview_import_user(struct chat *chat, const struct account_change *cha
     struct account account;
     *out = (struct import_user_preview){0};
     int rc = find_source(chat, change, &id);
-    if (rc == 0 && id.size == 0 && (change->options & ACCOUNT_WITH_EXISTING) == 0) {
-        rc = choose_id(chat, change, out);
-    } else if (rc == 0) {
-        rc = chat_find_account(chat, id.size > 0 ? buf_bytes(&id) : change->user_id, &memory,
-                               &account);
-        if (rc == 0) {
-            copy_text(out->id, sizeof(out->id), account.id);
-            out->is_erased = (account.flags & ACCOUNT_IS_ERASED) != 0;
-        }
+    if (rc != 0) {
+        return rc;
+    }
+    if (id.size == 0 && (change->options & ACCOUNT_WITH_EXISTING) == 0) {
+        return choose_id(chat, change, out);
+    }
+    rc = chat_find_account(chat, id.size > 0 ? buf_bytes(&id) : change->user_id, &memory, &account);
+    if (rc == 0) {
+        copy_text(out->id, sizeof(out->id), account.id);
+        out->is_erased = (account.flags & ACCOUNT_IS_ERASED) != 0;
     }
     return rc;
 }
@@ -304,9 +304,10 @@ static int find_state(struct chat *chat, struct bytes channel_id, struct channel
     struct private_id memory;
     SCOPED(buf) value = {};
     int rc = chat_find_channel(chat, import_stored_id(channel_id, &memory), info);
-    rc = rc == 0 ? chat_read_record(chat, RECORD_KEY(import_state_record, channel_info_life(info)),
-                                    &value)
-                 : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    rc = chat_read_record(chat, RECORD_KEY(import_state_record, channel_info_life(info)), &value);
     rc = rc == 0 ? RECORD_DECODE(import_state_record, buf_bytes(&value), state) : rc;
     rc = rc == 0 && state->source.size == 0 ? ERR_NOT_FOUND : rc;
     state->source = (struct bytes){0};
@@ -317,10 +318,9 @@ int chat_find_import_span(struct chat *chat, const struct channel_info *channel,
                           struct import_span *out)
 {
     const uint64_t life = channel_info_life(channel);
-    struct buf value = {0};
+    SCOPED(buf) value = {};
     struct import_state state = {0};
     int rc = CHAT_READ(chat, &value, &state, import_state_record, life);
-    buf_finish(&value);
     *out = (struct import_span){0};
     if (rc != 0 || state.entry_count == 0) {
         return rc;

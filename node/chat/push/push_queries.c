@@ -191,8 +191,7 @@ static int take_stream_end(struct audience *audience, uint64_t sequence, struct 
     rc = chat_read_record(
         audience->chat,
         RECORD_KEY(recipients_record, channel_info_life(audience->channel), answer.value), &memory);
-    rc = rc == 0 ? add_recipients(audience, sequence, buf_bytes(&memory)) : rc;
-    return rc;
+    return rc == 0 ? add_recipients(audience, sequence, buf_bytes(&memory)) : rc;
 }
 
 /* Other records about messages lie between those of recipients. */

@@ -98,12 +98,11 @@ static void pass_struct(struct checker *checker, const struct record_type *type,
                         const struct record_key *key,
                         void (*take)(struct checker *, struct record_key, struct bytes))
 {
-    struct buf encoded = {0};
+    SCOPED(buf) encoded = {};
     record_value_encode(type, value, &encoded);
     if (checker_ok(checker, buf_failed(&encoded) ? ERR_NOMEM : 0)) {
         take(checker, *key, buf_bytes(&encoded));
     }
-    buf_finish(&encoded);
 }
 
 /* ---- required records ---- */
@@ -357,7 +356,7 @@ static void require_expected(struct checker *checker)
 {
     const struct record_type *type = checker->type;
     const struct pending_records *list = &checker->expected;
-    struct buf total = {0};
+    SCOPED(buf) total = {};
     for (size_t first = 0, end = 0; first < list->count; first = end) {
         end = skip_key(list, first);
         buf_reset(&total);
@@ -368,7 +367,6 @@ static void require_expected(struct checker *checker)
         (void)checker_ok(checker, buf_failed(&total) ? ERR_NOMEM : 0);
         require_if_different(checker, key_of(&list->items[first]), buf_bytes(&total));
     }
-    buf_finish(&total);
 }
 
 static void remove_unexpected(struct checker *checker)

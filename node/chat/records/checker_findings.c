@@ -155,7 +155,7 @@ void checker_report(struct checker *checker, enum finding_kind kind, struct byte
                     struct bytes value, const char *text)
 {
     struct record record = {.value = value};
-    struct buf line = {0};
+    SCOPED(buf) line = {};
     record.type = checker->type_of(key, &record.parts);
     if (record.type != NULL) {
         describe(checker, &record, text, &line);
@@ -169,7 +169,6 @@ void checker_report(struct checker *checker, enum finding_kind kind, struct byte
             .kind = kind, .type = record.type, .key = key, .text = buf_bytes(&line)};
         checker->options->report(checker->options->context, &finding);
     }
-    buf_finish(&line);
 }
 
 void checker_report_loss(struct checker *checker, const char *format, ...)

@@ -25,8 +25,7 @@ int chat_find_value(struct chat *chat, struct buf *memory, const struct record_t
     memory = memory != NULL ? memory : &own;
     buf_reset(memory);
     int rc = chat_get_value(chat, record_key_bytes(&key), memory);
-    rc = rc == 0 ? record_value_decode(type, buf_bytes(memory), out) : rc;
-    return rc;
+    return rc == 0 ? record_value_decode(type, buf_bytes(memory), out) : rc;
 }
 
 int chat_read_value(struct chat *chat, struct buf *memory, const struct record_type *type,

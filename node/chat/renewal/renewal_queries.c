@@ -22,16 +22,14 @@ bool chat_may_complete_renewal(struct chat *chat, struct bytes user_id,
     if (atomic_load(&chat->command_format) < COMMAND_RESTRICTIONS_FORMAT) {
         return false;
     }
-    SCOPED(buf) list = {};
-    SCOPED(buf) memory = {};
+    SCOPED(buf) list = {}, memory = {};
     struct account_token previous;
     struct account_token token;
-    const uint8_t *previous_id = chat_list_tokens(chat, user_id, &list) == 0
-                                     ? renewal_find_previous(buf_bytes(&list), id)
-                                     : NULL;
-    const bool are_found = previous_id != NULL &&
-                           chat_find_token(chat, previous_id, &memory, &previous) == 0 &&
-                           chat_find_token(chat, id, &memory, &token) == 0;
-    return are_found && previous.created_index == token.created_index &&
-           previous.expires_ms > until_ms;
+    if (chat_list_tokens(chat, user_id, &list) != 0) {
+        return false;
+    }
+    const uint8_t *previous_id = renewal_find_previous(buf_bytes(&list), id);
+    return previous_id != NULL && chat_find_token(chat, previous_id, &memory, &previous) == 0 &&
+           chat_find_token(chat, id, &memory, &token) == 0 &&
+           previous.created_index == token.created_index && previous.expires_ms > until_ms;
 }
