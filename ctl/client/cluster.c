@@ -1480,8 +1480,8 @@ int cluster_call(struct cluster *cluster, const struct cluster_call *call, void 
     return code;
 }
 
-int cluster_start(struct cluster *cluster, const struct cluster_call *call, struct bytes request,
-                  struct cluster_pending **out)
+struct cluster_pending *cluster_start(struct cluster *cluster, const struct cluster_call *call,
+                                      struct bytes request)
 {
     CHECK(call->kind != CALL_ONCE);
     CHECK(call->judge == NULL);
@@ -1497,8 +1497,7 @@ int cluster_start(struct cluster *cluster, const struct cluster_call *call, stru
     crowd_init(&pending->crowd);
     exchange_start(&pending->exchange, &pending->crowd, channel, call, request, deadline_ns);
     list_push_back(&cluster->pendings, &pending->link);
-    *out = pending;
-    return 0;
+    return pending;
 }
 
 /* Frees it, and returns its response; NULL if there is none. */

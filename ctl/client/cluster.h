@@ -149,9 +149,9 @@ struct cluster_pending;
 size_t cluster_window(const struct cluster *cluster);
 
 /* Starts the first attempt of a call that is not CALL_ONCE. `request` is packed, and is used in
- * place of call->request. Both must stay valid until the call has ended. Errors: ERR_NOMEM. */
-int cluster_start(struct cluster *cluster, const struct cluster_call *call, struct bytes request,
-                  struct cluster_pending **out);
+ * place of call->request. Both must stay valid until the call has ended. */
+struct cluster_pending *cluster_start(struct cluster *cluster, const struct cluster_call *call,
+                                      struct bytes request);
 /* Waits for that attempt, and goes on as cluster_call() does if it has failed. Frees `pending`. */
 int cluster_await(struct cluster *cluster, struct cluster_pending *pending, void *out);
 /* Ends a call with an unknown outcome, and frees it. Accepts NULL. */

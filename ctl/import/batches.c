@@ -281,10 +281,10 @@ static int start_call(struct batches *batches, struct batch *batch)
     channel_of(batches, batch)->is_busy = true;
     enqueue(&batches->in_flight, batch);
     const struct bytes request = buf_bytes(is_find ? &batch->find_request : &batch->request);
-    if (buf_failed(&batch->find_request) ||
-        cluster_start(batches->importer->cluster, &batch->call, request, &batch->pending) != 0) {
+    if (buf_failed(&batch->find_request)) {
         return importer_fail_without_memory();
     }
+    batch->pending = cluster_start(batches->importer->cluster, &batch->call, request);
     return 0;
 }
 

@@ -179,12 +179,11 @@ int overlap_call(struct importer *importer, const struct cluster_call *call, voi
         return overlap->code;
     }
     SCOPED(buf) request = {};
-    struct cluster_pending *pending;
     json_pack_protobuf(call->request, &request);
-    if (buf_failed(&request) ||
-        cluster_start(importer->cluster, call, buf_bytes(&request), &pending) != 0) {
+    if (buf_failed(&request)) {
         return importer_fail_without_memory();
     }
+    struct cluster_pending *pending = cluster_start(importer->cluster, call, buf_bytes(&request));
     give_way(overlap->running);
     if (overlap->code != 0) {
         cluster_abandon(pending);
