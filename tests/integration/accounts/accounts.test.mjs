@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { Team, basic, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { Authority } from '../lib/certificates.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
@@ -11,6 +11,7 @@ import { EventReader } from '../lib/events.mjs';
 import { exchange } from '../lib/http.mjs';
 import { PASSWORD, SETUP_CODE, saveSecret } from '../lib/logins.mjs';
 import { Client, grpc, refusal } from '../lib/messenger.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { filesWith } from '../lib/space.mjs';
 import { OPS } from '../lib/tokens.mjs';
 import { WsClient } from '../lib/websocket.mjs';
@@ -49,8 +50,6 @@ const tokenOf = ({ authorization }) => authorization.replace('Bearer ', '');
 const from = (address, protocol = 'https') => ({ 'x-forwarded-for': address, 'x-forwarded-proto': protocol });
 
 describe('accounts', () => {
-  let team;
-  let node;
   let root;
 
   const call = (...args) => team.call(...args);
@@ -59,7 +58,7 @@ describe('accounts', () => {
   // A write may be acknowledged before Status shows it, but not before a read that follows it has ended.
   const lastIndex = () =>
     call(root, 'ListChannels')
-      .then(() => team.cluster.status(node))
+      .then(() => team.cluster.status(team.node))
       .then(({ commitIndex }) => commitIndex);
   const auditFile = () => join(team.cluster.dir, 'audit');
   const audited = () =>
@@ -69,28 +68,28 @@ describe('accounts', () => {
       .map((line) => JSON.parse(line));
 
   async function reload() {
-    const count = node.process.events('reloaded').length;
-    node.process.signal('SIGHUP');
-    await until('the reload', () => node.process.events('reloaded').length > count);
+    const count = team.node.process.events('reloaded').length;
+    team.node.process.signal('SIGHUP');
+    await until('the reload', () => team.node.process.events('reloaded').length > count);
   }
 
-  before(async () => {
-    team = await Team.create({
+  const { team } = sharedTeam(
+    {
       size: 1,
       extra: (_, dir) => `audit: {file: ${dir}/audit}\nhttp: {trusted_proxies: [127.0.0.1]}\nlog: {level: debug}`,
-    });
-    ({ root } = await team.start());
-    [node] = team.cluster.nodes;
-  });
-  after(() => team?.destroy());
+    },
+    async () => {
+      ({ root } = team);
+    },
+  );
 
   for (const protocol of ['grpc', 'connect', 'ws']) {
     test(`every method works over ${protocol}`, async () => {
-      const over = (...args) => team[protocol](node, ...args);
+      const over = (...args) => team[protocol](team.node, ...args);
       const [userId, botId] = [`${protocol}-user`, `${protocol}-bot`];
       const invite = await over(root, 'CreateInvite', { roles: ['member'] });
       assert.match(invite.code, /^rgi_[\w-]{43}$/);
-      assert.equal(invite.url, `http://${node.http}/#invite=${invite.code}`);
+      assert.equal(invite.url, `http://${team.node.http}/#invite=${invite.code}`);
       assert.equal(Math.round((invite.expiresUnixMs - Date.now()) / 3600000), 7 * 24);
 
       const first = await over({}, 'Register', { code: invite.code, userId, password: PASSWORD, displayName: ' Zoë ' });
@@ -145,9 +144,9 @@ describe('accounts', () => {
     const session = await team.join('basil');
     const headers = basic('basil', PASSWORD);
     for (const protocol of ['grpc', 'connect'])
-      assert.equal((await team[protocol](node, headers, 'WhoAmI')).user.userId, 'basil');
-    const ws = await WsClient.open(node.http, { headers });
-    const events = new EventReader(node, { channel: 'a' }, { headers });
+      assert.equal((await team[protocol](team.node, headers, 'WhoAmI')).user.userId, 'basil');
+    const ws = await WsClient.open(team.node.http, { headers });
+    const events = new EventReader(team.node, { channel: 'a' }, { headers });
     t.after(() => events.close());
     assert.equal((await ws.call('WhoAmI')).user.userId, 'basil');
     await until('the event stream', () => events.lastEventId);
@@ -163,7 +162,7 @@ describe('accounts', () => {
 
   test('on a WebSocket, Login may precede Authenticate and does not replace it', async () => {
     const open = async () => {
-      const ws = await WsClient.open(node.http);
+      const ws = await WsClient.open(team.node.http);
       assert.equal(ws.of('hello')[0].hasAccounts, true);
       return [ws, (await ws.call('Login', { userId: 'root', password: PASSWORD })).token];
     };
@@ -179,7 +178,7 @@ describe('accounts', () => {
   });
 
   test('a WebSocket is told when its roles change, and keeps the subscriptions that it may still read', async () => {
-    const ws = await WsClient.open(node.http, { headers: await team.join('rolf') });
+    const ws = await WsClient.open(team.node.http, { headers: await team.join('rolf') });
     const { subscription } = await ws.call('Subscribe', { channelId: 'a', liveOnly: true });
     await call(root, 'SetRoles', { userId: 'rolf', roles: ['reader'] });
     const changed = await ws.notification('rolesChanged');
@@ -338,7 +337,7 @@ describe('accounts', () => {
       assert.equal((await call(headers, 'WhoAmI')).user.userId, userId);
       await call(root, 'SetDisabled', { userId, isDisabled: true });
       assert.equal(await outcome(headers, 'SendMessage', { channelId: 'a' }), USER_DISABLED, userId);
-      assert.equal((await exchange(node, '/v1/events?channel=a', { headers })).status, 401);
+      assert.equal((await exchange(team.node, '/v1/events?channel=a', { headers })).status, 401);
       if (userId === 'dora') {
         assert.equal(await outcome({}, 'Login', { userId, password: PASSWORD }), USER_DISABLED);
         assert.equal(await outcome({}, 'Login', { userId, password: 'wrong' }), LOGIN_FAILED);
@@ -352,7 +351,7 @@ describe('accounts', () => {
   test('a new account takes over its id from a JWT and the users file, but not the messages', async () => {
     const jwt = bearer(team.issuer.token('tina', ['member']));
     const { sequence } = await call(jwt, 'SendMessage', { channelId: 'a' });
-    const ws = await WsClient.open(node.http, { headers: jwt });
+    const ws = await WsClient.open(team.node.http, { headers: jwt });
     const session = await team.join('tina');
     assert.equal(await outcome(jwt, 'WhoAmI'), TOKEN_INVALID);
     assert.equal((await ws.closed).code, 4401);
@@ -383,7 +382,7 @@ describe('accounts', () => {
   test('ten wrong passwords lock out one user at one address, or its /64', async () => {
     await team.join('lola');
     const login = (address, userId, password) =>
-      outcomeOf(team.connect(node, from(address), 'Login', { userId, password }));
+      outcomeOf(team.connect(team.node, from(address), 'Login', { userId, password }));
     // They are queued together, since the lock lasts only a second.
     const outcomes = await Promise.all(range(14, (i) => login(`2001:db8:0:1::${i + 1}`, 'lola', 'wrong')));
     assert.deepEqual(outcomes.sort(), [...range(4, () => LOCKED_OUT), ...range(10, () => LOGIN_FAILED)]);
@@ -391,14 +390,14 @@ describe('accounts', () => {
     assert.deepEqual(
       await Promise.all([
         login(locked, 'lola', PASSWORD),
-        outcomeOf(team.connect(node, { ...from(locked), ...basic('lola', PASSWORD) }, 'WhoAmI')),
+        outcomeOf(team.connect(team.node, { ...from(locked), ...basic('lola', PASSWORD) }, 'WhoAmI')),
         login(locked, 'root', PASSWORD),
         login('2001:db8:0:2::1', 'lola', PASSWORD),
       ]),
       [LOCKED_OUT, LOCKED_OUT, 'OK', 'OK'],
     );
     await until('the lock to end', async () => (await login(locked, 'lola', PASSWORD)) === 'OK', { every: 100 });
-    const { text } = await exchange(node, '/metrics', { headers: root });
+    const { text } = await exchange(team.node, '/metrics', { headers: root });
     for (const reason of ['LOGIN_FAILED', 'TOO_MANY_ATTEMPTS'])
       assert.match(text, new RegExp(`auth_failures_total\\{.*reason="${reason}"\\} [1-9]`));
   });
@@ -406,7 +405,7 @@ describe('accounts', () => {
   test('a password that a full queue turns away counts as a wrong one', async () => {
     await team.join('quinn');
     const ask = (name, password) =>
-      outcomeOf(team.connect(node, { ...from('192.0.2.77'), ...basic(name, password) }, 'WhoAmI'));
+      outcomeOf(team.connect(team.node, { ...from('192.0.2.77'), ...basic(name, password) }, 'WhoAmI'));
     assert.equal(await ask('quinn', PASSWORD), 'OK'); // it is remembered now
     const fill = range(48, (i) => ask(`nobody${i}`, 'wrong'));
     await Promise.race(fill);
@@ -451,7 +450,7 @@ describe('accounts', () => {
       ['Register', { userId: 'remote', code }],
     ]) {
       const send = (protocol) =>
-        team.connect(node, from('192.0.2.1', protocol), method, { ...request, password: PASSWORD });
+        team.connect(team.node, from('192.0.2.1', protocol), method, { ...request, password: PASSWORD });
       await assert.rejects(send('http'), { outcome: TOKEN_INVALID, message: /TLS/ });
       await send('https');
     }
@@ -460,7 +459,7 @@ describe('accounts', () => {
   test('a login request has at most 16 KiB', async () => {
     for (const protocol of ['grpc', 'connect', 'ws']) {
       const result = await outcomeOf(
-        team[protocol](node, {}, 'Login', { userId: 'x'.repeat(17000), password: PASSWORD }),
+        team[protocol](team.node, {}, 'Login', { userId: 'x'.repeat(17000), password: PASSWORD }),
       );
       assert.match(result, /^(INVALID_ARGUMENT|RESOURCE_EXHAUSTED) /, protocol);
     }
@@ -503,7 +502,7 @@ describe('accounts', () => {
       'save',
       join(dir, 'backup'),
       '-addr',
-      node.grpc,
+      team.node.grpc,
       '-token-file',
       saveSecret(dir, 'jwt', tokenOf(team.operator)),
     ]);

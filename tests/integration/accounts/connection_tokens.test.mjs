@@ -1,22 +1,20 @@
 // A gRPC connection remembers the digest of its last token. Each call must still be judged by its own credential.
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { describe, test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const TOKEN_INVALID = 'UNAUTHENTICATED TOKEN_INVALID';
 
 describe('tokens on one gRPC connection', () => {
-  let team;
-
-  const call = (...args) => team.grpc(team.cluster.nodes[0], ...args);
   const subjectOf = async (headers) => (await call(headers, 'WhoAmI')).user.userId;
   const send = (headers) => outcomeOf(call(headers, 'SendMessage', { channelId: 'a', payload: Buffer.from('hello') }));
 
-  before(async () => {
-    team = await Team.create({ size: 1, extra: 'http: {trusted_proxies: [127.0.0.1]}' });
-    await team.start();
+  const { team, call } = sharedTeam({
+    size: 1,
+    extra: 'http: {trusted_proxies: [127.0.0.1]}',
+    route: { to: 'leader' },
   });
-  after(() => team.destroy());
 
   test('callers who take turns keep their identities', async () => {
     const headers = { root: team.root, operator: team.operator, alice: await team.join('alice') };

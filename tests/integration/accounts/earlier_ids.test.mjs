@@ -1,23 +1,23 @@
 // What a JWT's subject has written, and an account that takes its id later.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { download, upload } from '../lib/files.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const NOT_AUTHOR = 'PERMISSION_DENIED NOT_AUTHOR';
-let team;
 
 const jwt = (subject, role) => bearer(team.issuer.token(subject, [role]));
 const say = (caller, more) => team.call(caller, 'SendMessage', { channelId: 'a', payload: base64('text'), ...more });
 
-before(async () => {
-  const auth = `    staff: {channels: {"*": [read, send, create]}}
+const { team } = sharedTeam({
+  size: 1,
+  auth: `    staff: {channels: {"*": [read, send, create]}}
     importer: {channels: {"*": [read, send, create, send_as, manage]}, cluster: [users]}
-    bridge: {channels: {"*": [read, send, send_as]}}`;
-  team = await (await Team.create({ size: 1, auth, extra: 'files: {quota: 1MiB}' })).start();
+    bridge: {channels: {"*": [read, send, send_as]}}`,
+  extra: 'files: {quota: 1MiB}',
 });
-after(() => team.destroy());
 
 test('an account owns only what was written since it exists', async () => {
   const write = async (caller, channelId) => ({

@@ -1,19 +1,17 @@
 // New passwords, the defaults of invites, the event of an added member, and a wrong clock.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { PASSWORD, saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { enableTotp, totp } from '../lib/totp.mjs';
 
-let team;
-before(async () => {
-  team = await Team.create({ size: 1, auth: '    talker: {conversations: [create]}\n' });
-  await team.start();
+const { team, call } = sharedTeam({
+  size: 1,
+  auth: '    talker: {conversations: [create]}\n',
+  route: { to: 'leader', protocol: 'connect' },
 });
-after(() => team?.destroy());
-
-const call = (...args) => team.connect(team.cluster.nodes[0], ...args);
 
 test('no way to set a password takes a short or a common one', async () => {
   const ann = await team.join('ann');

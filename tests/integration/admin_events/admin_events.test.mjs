@@ -1,31 +1,26 @@
 // Admin events: what is one, who sees its target, and that every node has the same.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const ROLES = `    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create]}
     chief: {channels: {"*": [read, send, create, manage, moderate]}, conversations: [create, manage], cluster: [users]}
 `;
 
-let team;
-let leader;
 let follower;
 let other;
 let kim; // a member who manages channels
 let chief; // an admin with conversations: [manage], which root lacks
 
-before(async () => {
-  team = await Team.create({ auth: ROLES });
-  await team.start();
-  leader = await team.cluster.leader();
-  [follower, other] = team.cluster.followersOf(leader);
+const { team } = sharedTeam({ auth: ROLES }, async () => {
+  [follower, other] = team.cluster.followersOf(team.leader);
   [kim, chief] = [await team.join('kim', ['keeper']), await team.join('chief', ['chief'])];
   await team.join('ann');
 });
-after(() => team?.destroy());
 
 const call = (...args) => team.grpc(follower, ...args);
 const list = (request = {}, caller = chief, node = other) =>
@@ -56,7 +51,7 @@ test('a change through a follower is recorded with its time', async () => {
 
 test('each change is one event, on the leader and through a follower, over every protocol', async () => {
   for (const [protocol, node] of [
-    ['grpc', leader],
+    ['grpc', team.leader],
     ['connect', follower],
     ['ws', follower],
   ]) {
@@ -219,7 +214,7 @@ test('raftogramctl events prints them, page by page or all', async () => {
 
 test('they outlive the leader, and the next one goes on', async () => {
   const { events } = await list();
-  await team.cluster.kill(leader.index);
+  await team.cluster.kill(team.leader.index);
   await team.cluster.leader();
   await team.call(chief, 'SetDisabled', { userId: 'ann', isDisabled: true });
   const [newest, ...rest] = (await list()).events;

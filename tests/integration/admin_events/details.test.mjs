@@ -1,29 +1,26 @@
 // The admin events of format 12, their details, and the filters.
 // Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, bearer } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer } from '../lib/accounts.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { upload } from '../lib/files.mjs';
 import { saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const ROLES = `    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create]}
     chief: {channels: {"*": [read, send, create, manage, moderate]}, conversations: [create, manage], cluster: [users]}
 `;
 
-let team;
 let nodes; // the leader and a follower
 let kim;
 let chief; // has conversations: [manage], which root lacks
 
-before(async () => {
-  team = await Team.create({ auth: ROLES, extra: 'files: {quota: 16MiB}' });
-  await team.start();
+const { team } = sharedTeam({ auth: ROLES, extra: 'files: {quota: 16MiB}' }, async () => {
   const leader = await team.cluster.leader();
   nodes = [leader, team.cluster.followersOf(leader)[0]];
   [kim, chief] = [await team.join('kim', ['keeper']), await team.join('chief', ['chief'])];
 });
-after(() => team?.destroy());
 
 const list = (request = {}, caller = chief) =>
   team.connect(nodes[0], caller, 'ListAdminEvents', { limit: 1000, ...request });

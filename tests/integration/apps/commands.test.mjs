@@ -2,36 +2,29 @@
 // Long: it waits for an election and an erasure.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
 const INVALID = 'INVALID_ARGUMENT INVALID_FIELD';
 const TAKEN = 'ALREADY_EXISTS COMMAND_TAKEN';
-const users = {};
-let team;
-let leader;
-let follower;
 
-before(async () => {
-  team = await (
-    await Team.create({
-      extra: 'slack: {enabled: true}',
-      auth: `    bot: {channels: {"*": [read, send]}}
+const { team, users } = sharedTeam(
+  {
+    extra: 'slack: {enabled: true}',
+    auth: `    bot: {channels: {"*": [read, send]}}
     manager: {channels: {"*": [read, send, manage]}}`,
-    })
-  ).start();
-  users.root = team.root;
-  users.ann = await team.join('ann', ['manager']);
-  leader = team.cluster.knownLeader;
-  [follower] = team.cluster.followersOf(leader);
-});
-after(() => team.destroy());
+  },
+  async () => {
+    await team.join('ann', ['manager']);
+  },
+);
 
-const call = (who, method, request, node = follower) =>
+const call = (who, method, request, node = team.follower) =>
   team.grpc(node, users[who], method, request, { isSteady: true });
 const named = (names) => names.map((name) => (typeof name === 'string' ? { name } : name));
 const set = (who, botId, names = []) => call(who, 'SetCommands', { botId, commands: named(names) });
@@ -58,7 +51,7 @@ test('an admin makes a bot an app, which then sets its own commands and no other
     { ...bare, name: 'rollback', botId: 'ship' },
   ];
   for (const protocol of ['grpc', 'connect', 'ws'])
-    assert.deepEqual(await team[protocol](follower, users.ann, 'ListCommands'), { commands }, protocol);
+    assert.deepEqual(await team[protocol](team.follower, users.ann, 'ListCommands'), { commands }, protocol);
   for (const [who, botId] of [
     ['ship', 'other'],
     ['ann', 'ship'],
@@ -128,12 +121,12 @@ test('the reserved names are exactly the commands of the web UI that do not yiel
 test('an app finds people and opens direct channels on every node, and another bot does not', async () => {
   await Promise.all(['helper', 'plain'].map(addBot));
   await set('root', 'helper');
-  for (const node of [follower, leader]) {
+  for (const node of [team.follower, team.leader]) {
     assert.deepEqual(
       (await call('helper', 'ListUsers', { prefix: 'ann' }, node)).users.map(({ userId, roles }) => [userId, roles]),
       [['ann', []]],
     );
-    const person = node === leader ? 'root' : 'ann';
+    const person = node === team.leader ? 'root' : 'ann';
     const {
       channel: { channelId },
       created,
@@ -155,7 +148,7 @@ test('an app finds people and opens direct channels on every node, and another b
 test('a guest sees only the commands of bots in their channels', async () => {
   await addBot('poll');
   await set('root', 'poll', ['vote']);
-  users.gia = await team.join('gia');
+  await team.join('gia');
   await call('root', 'SetGuest', { userId: 'gia', isGuest: true });
   await call('ann', 'AddChannelMembers', { channelId: 'a', userIds: ['gia'] });
   assert.deepEqual(await call('gia', 'ListCommands', {}), { commands: [] });
@@ -186,7 +179,7 @@ test('a disabled app keeps its names but is not listed, and an erased one frees 
 test('raftogramctl adds an app, and sets and lists commands, which a backup holds', async () => {
   const token = saveSecret(team.cluster.dir, 'root.token', team.root.authorization.slice('Bearer '.length));
   const run = (args, code = 0) =>
-    ctl(['-addr', follower.grpc, '-timeout', '30s', '-token-file', token, ...args], { code });
+    ctl(['-addr', team.follower.grpc, '-timeout', '30s', '-token-file', token, ...args], { code });
   const { stdout, stderr } = await run(['app', 'add', 'zed', '/zap:TARGET:Zaps it: twice', '-name', 'Zed']);
   assert.match(stderr, /would send this token to slack\.com/);
   const [, secret] =

@@ -2,12 +2,13 @@
 // Long: it waits for a cluster of three, an erasure and a restart.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, openStream, textOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { PASSWORD, saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
 const INVALID = 'INVALID_ARGUMENT INVALID_FIELD';
@@ -15,15 +16,10 @@ const NO_BUTTON = 'NOT_FOUND BUTTON_NOT_FOUND';
 const NO_TARGET = 'NOT_FOUND TARGET_NOT_FOUND';
 const GO = { actionId: 'go', label: 'Go @ann', value: 'v1', style: 'PRIMARY' };
 const STOP = { actionId: 'stop', label: 'Stop', value: '', style: 'DANGER' };
-const users = {};
-let team;
-let follower;
 
-const call = (who, method, request) => team.grpc(follower, users[who], method, request, { isSteady: true });
 const json = (who, method, request) => team.connect(team.cluster.knownLeader, users[who], method, request);
 const outcome = (...args) => outcomeOf(call(...args));
 const create = async (channelId) => (await call('root', 'CreateChannel', { channelId })).channelId;
-const say = (who, channelId, text, more) => call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
 const history = async (who, channelId) => (await json(who, 'ReadHistory', { channelId })).messages;
 const run = (who, channelId, more) => call(who, 'RunCommand', { channelId, name: 'deploy', ...more });
 const press = (who, channelId, sequence, actionId, more) =>
@@ -37,36 +33,37 @@ async function addBot(userId, role) {
 }
 
 async function addPerson(userId) {
-  users[userId] = await team.join(userId, ['person']);
+  await team.join(userId, ['person']);
   return userId;
 }
 
-before(async () => {
-  team = await (
-    await Team.create({
-      extra: 'search: {enabled: true}',
-      auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
+const { team, users, call, say } = sharedTeam(
+  {
+    extra: 'search: {enabled: true}',
+    auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
     narrow: {channels: {"bots-*": [read, send]}}
     mighty: {channels: {"*": [read, send, send_as, moderate, manage]}, conversations: [create]}`,
-    })
-  ).start();
-  users.root = team.root;
-  [follower] = team.cluster.followersOf(team.cluster.knownLeader);
-  await addPerson('ann');
-  users.rita = await team.join('rita', ['reader']);
-  await addBot('bot', 'narrow');
-  await addBot('mod', 'mighty');
-  await call('root', 'SetCommands', { botId: 'bot', commands: [{ name: 'deploy' }] });
-});
-after(() => team.destroy());
+    route: { to: 'follower', isSteady: true },
+  },
+  async () => {
+    await addPerson('ann');
+    await team.join('rita', ['reader']);
+    await addBot('bot', 'narrow');
+    await addBot('mod', 'mighty');
+    await call('root', 'SetCommands', { botId: 'bot', commands: [{ name: 'deploy' }] });
+  },
+);
 
 test('buttons are kept by every way of sending, and shown by every way of reading', async (t) => {
   const channelId = await create('bots-ways');
   const message = { channelId, payload: base64('@ann choose'), buttons: [GO, STOP] };
   await call('bot', 'SendMessage', message);
   await call('bot', 'SendMessages', { messages: [{ channelId }, message] });
-  await team.ws(follower, users.bot, 'SendMessage', message);
-  const publish = await openStream(team, 'grpc', follower, users.bot, 'Publish', { frame: 1, messages: [message] });
+  await team.ws(team.follower, users.bot, 'SendMessage', message);
+  const publish = await openStream(team, 'grpc', team.follower, users.bot, 'Publish', {
+    frame: 1,
+    messages: [message],
+  });
   t.after(() => publish.close());
   await publish.until('the acknowledgement', () => publish.responses.length > 0);
   const expected = [[GO, STOP], undefined, [GO, STOP], [GO, STOP], [GO, STOP]];
@@ -82,7 +79,7 @@ test('buttons are kept by every way of sending, and shown by every way of readin
     );
   }
   for (const protocol of ['grpc', 'ws']) {
-    const stream = await openStream(team, protocol, follower, users.ann, 'Subscribe', { channelId });
+    const stream = await openStream(team, protocol, team.follower, users.ann, 'Subscribe', { channelId });
     t.after(() => stream.close());
     await stream.until('the messages', () => stream.messages.length === 5);
     assert.deepEqual(stream.messages[4].buttons, [GO, STOP]);
@@ -269,7 +266,7 @@ test('a private answer is about a channel that the bot may read, or where the pe
 test('asides reach the bot and an open page at once, and neither show the conversation nor notify', async (t) => {
   const who = await addPerson('fay');
   const watch = async (user, more) => {
-    const stream = await openStream(team, 'ws', follower, users[user], 'WatchChannels', {
+    const stream = await openStream(team, 'ws', team.follower, users[user], 'WatchChannels', {
       joinedOnly: true,
       badgesOnly: true,
       ...more,
@@ -343,14 +340,14 @@ test('an erasure removes interactions, and the rest survives a restart and is ex
   const { channelId, sequence } = await run('ann', 'a', { text: 'kept words' });
   await say('bot', channelId, 'done', { aboutChannelId: 'a', buttons: [GO] });
   const stored = await history('ann', channelId);
-  const index = team.cluster.nodes.indexOf(follower);
+  const index = team.cluster.nodes.indexOf(team.follower);
   await team.cluster.stopNode(index);
   team.cluster.startNode(index);
-  await team.cluster.ready(follower);
-  assert.deepEqual((await team.connect(follower, users.ann, 'ReadHistory', { channelId })).messages, stored);
+  await team.cluster.ready(team.follower);
+  assert.deepEqual((await team.connect(team.follower, users.ann, 'ReadHistory', { channelId })).messages, stored);
   const file = join(team.cluster.dir, 'backup');
   const tokenFile = saveSecret(team.cluster.dir, 'token', users.root.authorization.replace('Bearer ', ''));
-  await ctl(['-addr', follower.grpc, '-token-file', tokenFile, 'backup', 'save', file]);
+  await ctl(['-addr', team.follower.grpc, '-token-file', tokenFile, 'backup', 'save', file]);
   await ctl(['backup', 'verify', file]);
   const { stdout } = await ctl(['backup', 'export', '-all', file]);
   const lines = stdout

@@ -1,9 +1,10 @@
 // Defaults, archiving, creators, hidden channels, and what a send may say about mentions and threads.
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { describe, test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, openStream } from '../lib/conversations.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const ARCHIVED = 'FAILED_PRECONDITION CHANNEL_ARCHIVED';
 const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
@@ -14,31 +15,26 @@ const ROLES = `    person: {channels: {"*": [read, send, create]}, conversations
 `;
 
 describe('attention in channels', { concurrency: true }, () => {
-  let team;
-  let node;
-  const logins = {};
-
-  const call = (who, method, request) => team.connect(node, logins[who], method, request);
   const outcome = (...args) => outcomeOf(call(...args));
   const say = async (who, channelId, text, more) =>
     (await call(who, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
   const create = async (who, channelId) => (await call(who, 'CreateChannel', { channelId })).channelId;
   const inbox = async (who, id) => (await call(who, 'ListInbox')).items.filter(({ channelId }) => channelId === id);
   async function watch(t, who, protocol = 'ws') {
-    const stream = await openStream(team, protocol, node, logins[who], 'WatchChannels', { joinedOnly: true });
+    const stream = await openStream(team, protocol, team.follower, users[who], 'WatchChannels', { joinedOnly: true });
     t.after(() => stream.close());
     await stream.complete();
     return stream;
   }
   const shows = (stream, id, isShown) => stream.until(`${id} to come or go`, () => stream.list.has(id) === isShown);
 
-  before(async () => {
-    team = await (await Team.create({ auth: ROLES, extra: 'search: {enabled: true}' })).start();
-    [node] = team.cluster.followersOf(team.cluster.knownLeader);
-    for (const who of ['ann', 'bo', 'cy', 'far']) logins[who] = await team.join(who, ['person']);
-    for (const who of ['boss', 'bridge']) logins[who] = await team.join(who, [who]);
-  });
-  after(() => team?.destroy());
+  const { team, users, call } = sharedTeam(
+    { auth: ROLES, extra: 'search: {enabled: true}', route: { to: 'follower', protocol: 'connect' } },
+    async () => {
+      for (const who of ['ann', 'bo', 'cy', 'far']) await team.join(who, ['person']);
+      for (const who of ['boss', 'bridge']) await team.join(who, [who]);
+    },
+  );
 
   test('a newcomer has the default channels, and nothing from before', async () => {
     const channelId = await create('boss', 'welcome');
@@ -46,7 +42,7 @@ describe('attention in channels', { concurrency: true }, () => {
     assert.equal(await outcome('ann', 'SetChannelDefault', { channelId, isDefault: true }), FORBIDDEN);
     assert.equal((await call('boss', 'SetChannelDefault', { channelId, isDefault: true })).channel.isDefault, true);
     await team.call(team.root, 'CreateBot', { userId: 'robot', roles: ['person'] });
-    logins.newcomer = await team.join('newcomer', ['person']);
+    await team.join('newcomer', ['person']);
     const { rows } = await call('newcomer', 'ListUnread', { joinedOnly: true });
     assert.deepEqual(
       rows.map((row) => [row.channelId, row.unread]),
@@ -112,7 +108,7 @@ describe('attention in channels', { concurrency: true }, () => {
       [false, 200],
     ]) {
       await call('boss', 'ArchiveChannel', { channelId, isArchived });
-      const response = await fetch(`http://${node.http}${path}`, { method: 'POST', body: 'built' });
+      const response = await fetch(`http://${team.follower.http}${path}`, { method: 'POST', body: 'built' });
       assert.deepEqual([response.status, response.headers.get('retry-after')], [status, null]);
     }
   });
@@ -136,7 +132,7 @@ describe('attention in channels', { concurrency: true }, () => {
       assert.equal(await outcome('boss', method, request), 'PERMISSION_DENIED AUTHOR_MISMATCH', method);
     }
     for (const request of [all, joined]) {
-      const stream = await openStream(team, 'ws', node, logins.bridge, 'WatchChannels', request);
+      const stream = await openStream(team, 'ws', team.follower, users.bridge, 'WatchChannels', request);
       t.after(() => stream.close());
       await stream.complete();
       await stream.until('the count of the inbox', () => stream.responses.some(({ inboxUnread }) => inboxUnread === 1));
@@ -228,9 +224,9 @@ describe('attention in channels', { concurrency: true }, () => {
       ],
     );
     const mentionsOf = async (headers) =>
-      (await team.connect(node, headers, 'ListUnread', { afterChannelId: 'give', limit: 1 })).rows[0].mentions;
+      (await team.connect(team.follower, headers, 'ListUnread', { afterChannelId: 'give', limit: 1 })).rows[0].mentions;
     assert.deepEqual(
-      [await mentionsOf(logins.bo), await mentionsOf(logins.boss), await mentionsOf(team.operator)],
+      [await mentionsOf(users.bo), await mentionsOf(users.boss), await mentionsOf(team.operator)],
       ['1', undefined, '1'],
     );
   });

@@ -1,46 +1,33 @@
 // Threads, mentions and archived channels in IRC, server-sent events and outgoing hooks.
 import assert from 'node:assert/strict';
-import { after, afterEach, before, test } from 'node:test';
-import { Team, bearer } from '../lib/accounts.mjs';
+import { after, afterEach, test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
-import { base64, textOf } from '../lib/conversations.mjs';
+import { textOf } from '../lib/conversations.mjs';
 import { EventReader } from '../lib/events.mjs';
 import { HookReceiver } from '../lib/hook_receiver.mjs';
 import { ALL_CAPS, IrcClient } from '../lib/irc.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
-let team;
-let receiver;
-const users = {};
 const clients = [];
 
-before(async () => {
-  receiver = await HookReceiver.start();
-  team = await Team.create({
+const receiver = await HookReceiver.start();
+const { team, users, call, say } = sharedTeam(
+  {
     size: 1,
     irc: true,
     auth: '    keeper: {channels: {"*": [read, send, create, manage]}}\n',
     extra: `webhooks: {allowed_hosts: ["${receiver.host}"]}`,
-  });
-  await team.start();
-  for (const [userId, role] of [
-    ['ann', 'member'],
-    ['bo', 'member'],
-    ['kay', 'keeper'],
-  ]) {
-    await team.call(team.root, 'CreateBot', { userId, roles: [role] });
-    users[userId] = bearer((await team.call(team.root, 'CreateToken', { userId, name: 'test' })).token);
-  }
-});
+  },
+  async () => {
+    for (const userId of ['ann', 'bo']) await team.addBot(userId);
+    await team.addBot('kay', ['keeper']);
+  },
+);
 afterEach(() => {
   for (const client of clients.splice(0)) client.close();
 });
-after(async () => {
-  await team?.destroy();
-  await receiver?.close();
-});
+after(() => receiver.close());
 
-const call = (user, method, request) => team.call(users[user], method, request);
-const say = (user, channelId, text, more) => call(user, 'SendMessage', { channelId, payload: base64(text), ...more });
 const history = async (channelId) => (await call('kay', 'ReadHistory', { channelId })).messages;
 
 async function open(user, channelId, caps = []) {

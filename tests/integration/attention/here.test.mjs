@@ -1,27 +1,22 @@
 // mentioned.isHere in the API, in IRC, and in a backup. tests/integration/push has its effect.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { IrcClient } from '../lib/irc.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const EVERYONE = { userIds: [], isEveryone: true, isHere: false, groupIds: [] };
 const HERE = { ...EVERYONE, isHere: true };
 
-let team;
 let ann;
-let follower;
 
-before(async () => {
-  team = await Team.create({ irc: true });
-  await team.start();
-  [follower] = team.cluster.followersOf(await team.cluster.leader());
+const { team } = sharedTeam({ irc: true }, async () => {
   ann = await team.join('ann');
   await team.call(team.root, 'CreateChannel', { channelId: 'a' });
 });
-after(() => team?.destroy());
 
-const call = (method, request) => team.connect(follower, ann, method, request);
+const call = (method, request) => team.connect(team.follower, ann, method, request);
 const message = (mentioned, more) => ({ channelId: 'a', payload: base64('@here'), mentioned, ...more });
 const newest = async (count) =>
   (await call('ReadHistory', { channelId: 'a' })).messages.slice(-count).map(({ mentioned }) => mentioned);
@@ -43,9 +38,9 @@ test('it is stored, is never read from the text of a program, and outlasts a res
     HERE,
   ];
   assert.deepEqual(await sendAll(), expected);
-  await follower.process.stop();
-  team.cluster.startNode(follower.index);
-  await team.cluster.ready(follower);
+  await team.follower.process.stop();
+  team.cluster.startNode(team.follower.index);
+  await team.cluster.ready(team.follower);
   assert.deepEqual(await newest(5), expected);
   assert.equal(
     await outcomeOf(call('SendMessage', message({ isHere: true }, { kind: 'REACTION', targetSequence: 1 }))),
@@ -54,13 +49,12 @@ test('it is stored, is never read from the text of a program, and outlasts a res
 });
 
 test('IRC sets it if a person writes @here and no louder word', async (t) => {
-  await team.call(team.root, 'CreateBot', { userId: 'bot', roles: ['member'] });
-  const bot = bearer((await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test' })).token);
+  const bot = await team.addBot('bot');
   for (const [caller, lines] of [
     [ann, ['@HERE lunch', '@here @all', '@channel @here', 'all: `@all` @here']],
     [bot, ['@here']],
   ]) {
-    const client = new IrcClient(follower.irc);
+    const client = new IrcClient(team.follower.irc);
     t.after(() => client.close());
     await client.register('x', { pass: caller.authorization.replace('Bearer ', '') });
     await client.join('#a');

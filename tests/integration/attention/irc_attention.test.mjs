@@ -1,19 +1,15 @@
 // IRC for a person in a team: marks, channels at connect, the names of private channels, and what plain clients show.
 import assert from 'node:assert/strict';
-import { after, afterEach, before, test } from 'node:test';
-import { Team, bearer } from '../lib/accounts.mjs';
+import { afterEach, test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
-import { base64, textOf } from '../lib/conversations.mjs';
+import { textOf } from '../lib/conversations.mjs';
 import { upload } from '../lib/files.mjs';
 import { ALL_CAPS, IrcClient } from '../lib/irc.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
-let team;
-const users = {};
 const clients = [];
 
-const call = (user, method, request) => team.call(users[user], method, request);
-const say = (user, channelId, text, more) => call(user, 'SendMessage', { channelId, payload: base64(text), ...more });
 const create = (channelId) => call('bo', 'CreateChannel', { channelId });
 const createPrivate = async (user, name, memberIds, more) =>
   (await call(user, 'CreatePrivateChannel', { name, memberIds, ...more })).channel.channelId;
@@ -22,10 +18,7 @@ const rowOf = async (user, id) => (await call(user, 'ListUnread', {})).rows.find
 const textsOf = (client, commands = 'PRIVMSG') => client.of(commands).map(({ text }) => text);
 const brief = ({ nick, command, params }) => [nick, command, ...params].join(' ');
 
-async function addBot(userId) {
-  await team.call(team.root, 'CreateBot', { userId, roles: ['talker'] });
-  users[userId] = bearer((await team.call(team.root, 'CreateToken', { userId, name: 'test' })).token);
-}
+const addBot = (userId) => team.addBot(userId, ['talker']);
 
 // Resolves after all that the server sends at connect.
 async function open(user, { node = 0, caps = [], join } = {}) {
@@ -42,18 +35,18 @@ async function quit(client) {
   await client.closed();
 }
 
-before(async () => {
-  team = await Team.create({
+const { team, users, call, say } = sharedTeam(
+  {
     irc: true,
     extra: 'files: {quota: 16MiB}\nlimits: {max_subscriptions_per_connection: 3}',
     auth: '    talker: {channels: {"*": [read, send, create, manage]}, conversations: [create]}\n',
-  });
-  await team.start();
-  for (const user of ['ann', 'joy']) users[user] = await team.join(user, ['talker']);
-  for (const user of ['bo', 'eve', 'kim']) await addBot(user);
-});
+  },
+  async () => {
+    for (const user of ['ann', 'joy']) await team.join(user, ['talker']);
+    for (const user of ['bo', 'eve', 'kim']) await addBot(user);
+  },
+);
 afterEach(() => clients.splice(0).forEach((client) => client.close()));
-after(() => team.destroy());
 
 test('what a plain client was sent stays unread, and is not repeated on another node', async () => {
   await create('kept');
@@ -156,7 +149,7 @@ test('at connect a person joins their channels and is invited to unread private 
 });
 
 test('a connected person is invited when added, and once when a private channel that they are not in has news', async () => {
-  users.una = await team.join('una', ['talker']);
+  await team.join('una', ['talker']);
   const [quiet, later] = [await createPrivate('bo', 'quiet', ['una', 'eve']), await createPrivate('bo', 'later', [])];
   await call('una', 'MarkRead', { channelId: quiet, sequence: (await say('bo', quiet, 'read')).sequence });
   const [client, bot] = [await open('una'), await open('eve')];
@@ -173,7 +166,7 @@ test('a connected person is invited when added, and once when a private channel 
 });
 
 test('the limit of joined channels does not keep back the invitations at connect', async () => {
-  users.max = await team.join('max', ['talker']);
+  await team.join('max', ['talker']);
   for (const channelId of ['a1', 'a2', 'a3', 'a4', 'a5']) {
     await create(channelId);
     await call('max', 'JoinChannel', { channelId });

@@ -1,23 +1,22 @@
 // ListThreads on a new cluster, and what a removal from a private channel does to follows and the inbox.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
-let team;
 let ann;
-before(async () => {
-  team = await (
-    await Team.create({
-      size: 1,
-      auth: `    host: {channels: {"*": [read, send]}, conversations: [create, manage]}
+const { team } = sharedTeam(
+  {
+    size: 1,
+    auth: `    host: {channels: {"*": [read, send]}, conversations: [create, manage]}
     outsider: {channels: {"elsewhere": [read]}}`,
-    })
-  ).start();
-  ann = await team.join('ann', ['host']);
-});
-after(() => team.destroy());
+  },
+  async () => {
+    ann = await team.join('ann', ['host']);
+  },
+);
 
 const say = async (who, channelId, text, root) =>
   (

@@ -1,12 +1,13 @@
 // The members of public channels, through a follower of a new cluster.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { IrcClient } from '../lib/irc.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 import { callTool } from '../lib/mcp.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
 const ROLES = {
@@ -19,30 +20,25 @@ const ROLES = {
   sam: 'sender',
   gone: 'member',
 };
-const users = {};
-let team;
-let follower;
 
-before(async () => {
-  team = await (
-    await Team.create({
-      irc: true,
-      extra: 'mcp: {enabled: true}',
-      auth: `    maker: {channels: {"*": [read, send, create]}}
+const { team, users, call } = sharedTeam(
+  {
+    irc: true,
+    extra: 'mcp: {enabled: true}',
+    auth: `    maker: {channels: {"*": [read, send, create]}}
     sender: {channels: {"*": [send, manage], "elsewhere": [read]}}
     host: {channels: {"*": [read, send, create]}, conversations: [create]}
     warden: {channels: {"*": [read, send]}, conversations: [create, manage]}
     auditor: {channels: {"*": [read, send, create]}, conversations: [create, access]}
     keeper: {channels: {"*": [read, manage]}}
     outsider: {channels: {"elsewhere": [read]}}`,
-    })
-  ).start();
-  for (const [who, role] of Object.entries(ROLES)) users[who] = await team.join(who, [role]);
-  follower = team.cluster.nodes.find((node) => node !== team.cluster.knownLeader);
-});
-after(() => team.destroy());
+    route: { to: 'follower', isSteady: true },
+  },
+  async () => {
+    for (const [who, role] of Object.entries(ROLES)) await team.join(who, [role]);
+  },
+);
 
-const call = (who, method, request) => team.grpc(follower, users[who], method, request, { isSteady: true });
 const add = (who, channelId, ...userIds) => call(who, 'AddChannelMembers', { channelId, userIds });
 const remove = (who, channelId, userId) => outcomeOf(call(who, 'RemoveChannelMember', { channelId, userId }));
 const members = async (channelId) =>
@@ -129,7 +125,7 @@ test('adding needs only send, and removing only manage', async () => {
 test('the tool list_members pages through them', async () => {
   const channelId = await create('agents');
   await add('ann', channelId, 'bob', 'cy');
-  const list = (who, more) => callTool(follower, users[who], 'list_members', { channelId, limit: 2, ...more });
+  const list = (who, more) => callTool(team.follower, users[who], 'list_members', { channelId, limit: 2, ...more });
   const pages = [await list('rita'), await list('rita', { afterUserId: 'bob' })];
   assert.deepEqual(
     pages.map(({ people, hasMore }) => [people.map(({ userId }) => userId), Boolean(hasMore)]),
@@ -189,7 +185,7 @@ test('a creator cannot undo what a holder of manage has archived', async () => {
 
 test('INVITE and KICK change the members', async (t) => {
   const channelId = await create('irc');
-  const client = new IrcClient(follower.irc);
+  const client = new IrcClient(team.follower.irc);
   t.after(() => client.close());
   await client.register('ann', { pass: tokenOf('ann') });
   await client.sync();
@@ -211,7 +207,7 @@ test('raftogramctl lists, adds and removes them', async () => {
   const channelId = await create('ctl');
   const flags = [
     '-addr',
-    follower.grpc,
+    team.follower.grpc,
     '-timeout',
     '30s',
     '-token-file',
@@ -242,16 +238,16 @@ test('mentions in a forbidden channel cost one ListInbox a limited amount of wor
   await call('ann', 'SendMessage', { channelId: 'elsewhere', kind: 'DELETE', targetSequence: 2 });
   assert.deepEqual(sequencesOf(await call('otto', 'ListInbox', {})), []);
   assert.deepEqual(
-    (await callTool(follower, users.otto, 'list_inbox', {})).messages.map(({ sequence }) => sequence),
+    (await callTool(team.follower, users.otto, 'list_inbox', {})).messages.map(({ sequence }) => sequence),
     [1],
   );
 });
 
 test('a connected IRC client is invited to a channel to which its user is added, each time once', async (t) => {
-  users.ivy = await team.join('ivy', ['maker']);
+  await team.join('ivy', ['maker']);
   const [before, added, last] = await Promise.all(['irc-before', 'irc-added', 'irc-last'].map(create));
   await add('ann', before, 'ivy');
-  const client = new IrcClient(follower.irc);
+  const client = new IrcClient(team.follower.irc);
   t.after(() => client.close());
   await client.register('ivy', { pass: tokenOf('ivy') });
   await client.seen(/JOIN #irc-before/);
@@ -269,8 +265,8 @@ test('a connected IRC client is invited to a channel to which its user is added,
 
 test('a member adds one person to at most 50 channels of their own that the person has not opened', async () => {
   const FULL = 'RESOURCE_EXHAUSTED TOO_MANY_ADDITIONS';
-  users.vic = await team.join('vic', ['member']);
-  users.lee = await team.join('lee', ['maker', 'keeper']);
+  await team.join('vic', ['member']);
+  await team.join('lee', ['maker', 'keeper']);
   const ids = await Promise.all(
     Array.from({ length: 55 }, (_, i) => `flood-${i}`).map(
       async (channelId) => (await call('bob', 'CreateChannel', { channelId })).channelId,
@@ -304,8 +300,7 @@ test('a member adds one person to at most 50 channels of their own that the pers
 
 test('private channels count toward those 50, whether the person is added at creation, later, or by making one private', async () => {
   const FULL = 'RESOURCE_EXHAUSTED TOO_MANY_ADDITIONS';
-  for (const [who, role] of Object.entries({ hal: 'host', wes: 'warden', una: 'member' }))
-    users[who] = await team.join(who, [role]);
+  for (const [who, role] of Object.entries({ hal: 'host', wes: 'warden', una: 'member' })) await team.join(who, [role]);
   const open = async (who, ...memberIds) =>
     (await call(who, 'CreatePrivateChannel', { name: 'room', memberIds })).channel.channelId;
   const [later, spare] = [await open('hal', 'wes'), await open('hal')];
@@ -365,7 +360,7 @@ test('those 50 bind the subject of a JWT, unless it holds manage or access of co
 
 test('group chats count toward those 50 until they are read or hidden, except for bots', async () => {
   const FULL = 'RESOURCE_EXHAUSTED TOO_MANY_ADDITIONS';
-  for (const who of ['zoe', 'tim']) users[who] = await team.join(who, ['host']);
+  for (const who of ['zoe', 'tim']) await team.join(who, ['host']);
   const bots = Array.from({ length: 6 }, (_, i) => `extra${i}`);
   await Promise.all(
     [...bots, 'helper'].map((userId) => team.call(team.root, 'CreateBot', { userId, roles: ['host'] })),

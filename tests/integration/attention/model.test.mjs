@@ -1,25 +1,23 @@
 // Inboxes, counts, threads and pins equal those of a plain model, after seeded histories, a snapshot and a restart.
 // Long: it waits for the leader's job before somebody returns to a private channel.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { Team, bearer } from '../lib/accounts.mjs';
 import { ChannelModel } from '../lib/attention_model.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, openStream } from '../lib/conversations.mjs';
 import { randomOf } from '../lib/random.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const SEEDS = (process.env.RAFTOGRAM_SEEDS ?? '1 2 3').split(' ').map(Number);
 const STEPS = 150;
 const PEOPLE = ['ann', 'bo', 'cy', 'di'];
 
-let team;
-const logins = {};
 const channels = [];
 const removedMs = new Map(); // when each person was last removed from a channel
 
 const call = (who, method, request, node = team.cluster.knownLeader) =>
-  team.connect(node, logins[who], method, request);
+  team.connect(node, team.users[who], method, request);
 
 // Somebody who is back before the leader's job has got to them keeps their follows.
 const sweptAfter = (timeMs) =>
@@ -245,25 +243,21 @@ async function compareWatcher(stream, who) {
     .catch(() => assert.deepEqual(seen(), expected));
 }
 
-before(async () => {
-  team = await Team.create({
+const { team } = sharedTeam(
+  {
     extra: 'raft: {snapshot_interval: 1s, snapshot_threshold: 10, trailing_logs: 5}',
     auth: '    person: {channels: {"*": [read, send]}, conversations: [create]}\n',
-  });
-  await team.start();
-  logins.root = team.root;
-  for (const who of PEOPLE) {
-    await team.call(team.root, 'CreateBot', { userId: who, roles: ['person'] });
-    logins[who] = bearer((await team.call(team.root, 'CreateToken', { userId: who, name: 'test' })).token);
-  }
-});
-after(() => team?.destroy());
+  },
+  async () => {
+    for (const who of PEOPLE) await team.addBot(who, ['person']);
+  },
+);
 
 test('every answer and every watcher agrees with the model', async (t) => {
   const [watched, behind] = team.cluster.followersOf(await team.cluster.leader());
   await team.cluster.stopNode(behind.index);
   const streams = await Promise.all(
-    PEOPLE.map((who) => openStream(team, 'connect', watched, logins[who], 'WatchChannels', { joinedOnly: true })),
+    PEOPLE.map((who) => openStream(team, 'connect', watched, team.users[who], 'WatchChannels', { joinedOnly: true })),
   );
   t.after(() => streams.forEach((stream) => stream.close()));
   await Promise.all(streams.map((stream) => stream.complete()));

@@ -1,26 +1,19 @@
 // SetPreference and ListPreferences.
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { describe, test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { Cluster } from '../lib/cluster.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const INVALID = 'INVALID_ARGUMENT INVALID_FIELD';
 
 describe('preferences', () => {
-  let team;
-  let node; // a follower
-
-  before(async () => {
-    team = await Team.create({ auth: '    none: {}\n', extra: 'limits: {per_client: {bytes_per_day: 2MiB}}' });
-    await team.start();
-    [node] = team.cluster.followersOf(team.cluster.knownLeader);
-  });
-  after(() => team?.destroy());
+  const { team } = sharedTeam({ auth: '    none: {}\n', extra: 'limits: {per_client: {bytes_per_day: 2MiB}}' });
 
   const person = (subject) => bearer(team.issuer.token(subject, ['none']));
-  const set = (by, key, value) => outcomeOf(team.grpc(node, by, 'SetPreference', { key, value }));
+  const set = (by, key, value) => outcomeOf(team.grpc(team.follower, by, 'SetPreference', { key, value }));
   const list = async (by, protocol = 'grpc') =>
-    (await team[protocol](node, by, 'ListPreferences')).preferences.map(({ key, value }) => `${key}=${value}`);
+    (await team[protocol](team.follower, by, 'ListPreferences')).preferences.map(({ key, value }) => `${key}=${value}`);
 
   test('they follow an account to its next session, sorted by key, and reach nobody else', async () => {
     const ann = await team.join('ann');

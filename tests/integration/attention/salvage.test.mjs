@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { test } from 'node:test';
 import { runDaemon } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const PEOPLE = ['ann', 'bob', 'cy'];
 const ROLES = '    person: {channels: {"*": [read, send, create]}}\n';
@@ -42,11 +42,7 @@ function damageIndexes(file) {
 }
 
 const channelId = 'general';
-const logins = {};
-let team;
-let node;
 
-const call = (who, method, request) => team.connect(node, logins[who], method, request);
 const say = async (who, text, more) =>
   (await call(who, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
 const inbox = async (who, request) => (await call(who, 'ListInbox', request)).items;
@@ -54,33 +50,30 @@ const threads = async (who, root) => (await call(who, 'GetThreads', { channelId,
 
 // Returns the report.
 async function salvageAndRestore(damage) {
-  const path = join(node.dataDir, 'store', 'data.mdb');
+  const path = join(team.node.dataDir, 'store', 'data.mdb');
   const backup = join(team.cluster.dir, 'backup');
-  await team.connect(node, team.root, 'Compact');
+  await team.connect(team.node, team.root, 'Compact');
   await team.cluster.stopNode(0);
   team.cluster.closeClients();
   const file = readFileSync(path);
   damage(file);
   writeFileSync(path, file);
-  const { code, stderr } = await runDaemon(['-config', node.configPath, '-salvage', backup, '-skip-damaged']);
+  const { code, stderr } = await runDaemon(['-config', team.node.configPath, '-salvage', backup, '-skip-damaged']);
   assert.equal(code, 3, stderr);
-  rmSync(node.dataDir, { recursive: true });
-  assert.equal((await runDaemon(['-config', node.configPath, '-restore', backup, '-keep-credentials'])).code, 0);
+  rmSync(team.node.dataDir, { recursive: true });
+  assert.equal((await runDaemon(['-config', team.node.configPath, '-restore', backup, '-keep-credentials'])).code, 0);
   rmSync(backup);
   team.cluster.startAll();
   await team.cluster.leader();
-  await team.cluster.ready(node);
+  await team.cluster.ready(team.node);
   return stderr;
 }
 
-before(async () => {
-  team = await (await Team.create({ size: 1, auth: ROLES })).start();
-  [node] = team.cluster.nodes;
-  for (const who of PEOPLE) logins[who] = await team.join(who, ['person']);
+const { team, call } = sharedTeam({ size: 1, auth: ROLES, route: { to: 'leader', protocol: 'connect' } }, async () => {
+  for (const who of PEOPLE) await team.join(who, ['person']);
   await call('ann', 'CreateChannel', { channelId });
   for (const who of ['bob', 'cy']) await call(who, 'JoinChannel', { channelId });
 });
-after(() => team?.destroy());
 
 test('after the loss of the indexes, the API responds as before', async () => {
   await call('cy', 'SetChannelSettings', { channelId, notify: 'ALL' });

@@ -4,14 +4,15 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { promisify } from 'node:util';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { BUILD, Cluster, ROOT } from '../lib/cluster.mjs';
 import { openStream } from '../lib/conversations.mjs';
 import { exchange } from '../lib/http.mjs';
 import { needs, runs } from '../lib/needs.mjs';
 import { fieldBytes, fieldVarint, frame, http2Call } from '../lib/raw.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const CHANNELS = 4;
 const KIB = 1024;
@@ -27,20 +28,13 @@ const ROLES = `    person: {channels: {"*": [read, send, create], "own-*": [read
 const range = (count, make) => Array.from({ length: count }, (_, i) => make(i));
 
 describe('daily allowances', () => {
-  let team;
-  let node; // a follower
   let manager;
 
-  before(async () => {
-    team = await Team.create({ auth: ROLES, extra: LIMITS });
-    await team.start();
-    [node] = team.cluster.followersOf(await team.cluster.leader());
+  const { team, call } = sharedTeam({ auth: ROLES, extra: LIMITS, route: { to: 'follower' } }, async () => {
     manager = bearer(team.issuer.token('manager', ['manager']));
     await Promise.all(['ann', 'bo', 'cy'].map((userId) => team.call(team.root, 'CreateBot', { userId })));
   });
-  after(() => team?.destroy());
 
-  const call = (by, method, request) => team.grpc(node, by, method, request);
   const outcome = (by, method, request) => outcomeOf(call(by, method, request));
   const person = (subject) => bearer(team.issuer.token(subject, ['person']));
 
@@ -93,9 +87,9 @@ describe('daily allowances', () => {
     await call(writer, 'SendMessage', LARGE);
     assert.equal(await outcome(writer, 'SendMessage', LARGE), LIMITED);
     assert.equal(await outcome(writer, 'SendMessages', { messages: range(400, () => ({ channelId: 'a' })) }), LIMITED);
-    const stream = await openStream(team, 'grpc', node, writer, 'Publish', { frame: 1, messages: [LARGE] });
+    const stream = await openStream(team, 'grpc', team.follower, writer, 'Publish', { frame: 1, messages: [LARGE] });
     assert.equal(await stream.ended(), LIMITED);
-    await node.process.event('allowance_used_up', { subject: 'writer', limit: 'bytes_per_day' });
+    await team.follower.process.event('allowance_used_up', { subject: 'writer', limit: 'bytes_per_day' });
     await call(writer, 'SendMessage', { channelId: 'a', payload: Buffer.alloc(KIB) });
     await call(person('another'), 'SendMessage', LARGE);
   });
@@ -129,7 +123,7 @@ describe('daily allowances', () => {
     const reply = { channelId: 'a', targetSequence: root.sequence, inThread: true };
     for (const [subject, at] of [
       ['near', await team.cluster.leader()],
-      ['far', node],
+      ['far', team.follower],
     ]) {
       let stored = 0;
       while ((await outcomeOf(team.grpc(at, person(subject), 'SendMessage', reply))) === 'OK') stored++;
@@ -186,7 +180,7 @@ describe('daily allowances', () => {
     for (const name of ['one', 'two']) {
       const { path } = await call(owner, 'CreateIncomingHook', { channelId: 'own-hooks', name });
       await call(owner, 'ListChannels', {}); // a follower that lacks the hook may respond 503 to a large post
-      responses.push(await exchange(node, path, { method: 'POST', body: 'x'.repeat(60 * KIB) }));
+      responses.push(await exchange(team.follower, path, { method: 'POST', body: 'x'.repeat(60 * KIB) }));
     }
     assert.deepEqual(
       responses.map(({ status }) => status),
@@ -209,11 +203,11 @@ describe('daily allowances', () => {
       await call(vandal, 'CreateChannel', {});
       await call(vandal, 'CreatePrivateChannel', { memberIds: ['ann'] });
       const { channelId } = (await call(vandal, 'OpenDirect', { userIds: ['ann', 'bo'] })).channel;
-      await node.process.event('channel_created', { channel_id: channelId });
+      await team.follower.process.event('channel_created', { channel_id: channelId });
       assert.equal((await list()).length, kept.length + CHANNELS);
 
       const dir = mkdtempSync(join(team.cluster.dir, 'admin-'));
-      writeFileSync(join(dir, 'node1.log'), node.process.stderr);
+      writeFileSync(join(dir, 'node1.log'), team.follower.process.stderr);
       writeFileSync(join(dir, 'token'), manager.authorization.replace('Bearer ', ''), { mode: 0o600 });
       const [script] = /^jq .*channel_created[^`]*/m.exec(
         readFileSync(join(ROOT, 'docs/reference/configuration.md'), 'utf8'),

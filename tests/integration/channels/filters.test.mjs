@@ -1,20 +1,18 @@
 // ListChannels with kinds, defaultOnly and memberId.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const ROLES = `    staff: {channels: {"*": [read, send, create]}, conversations: [create]}
     narrow: {channels: {"open-*": [read]}, conversations: [create], cluster: [users]}
     boss: {channels: {"*": [read, send, create, manage]}, conversations: [create, manage], cluster: [users]}`;
 const PEOPLE = Array.from({ length: 9 }, (_, i) => `p${i}`);
-const users = {};
 const ids = {};
 let directs;
-let team;
 
-const call = (who, method, request) => team.call(users[who], method, request);
 const createPrivate = async (who, memberIds) =>
   (await call(who, 'CreatePrivateChannel', { name: 'plans', memberIds })).channel.channelId;
 const openDirect = async (who, userIds) => (await call(who, 'OpenDirect', { userIds })).channel.channelId;
@@ -32,10 +30,9 @@ async function assertListed(who, request, expected, limit = 2) {
   assert.equal(calls, Math.max(1, Math.ceil(expected.length / limit)));
 }
 
-before(async () => {
-  team = await (await Team.create({ size: 1, auth: ROLES })).start();
+const { team, users, call } = sharedTeam({ size: 1, auth: ROLES }, async () => {
   for (const [who, role] of Object.entries({ boss: 'boss', narrow: 'narrow', ann: 'staff', bob: 'staff' }))
-    users[who] = await team.join(who, [role]);
+    await team.join(who, [role]);
   for (const userId of PEOPLE) await team.call(team.root, 'CreateUser', { userId, roles: ['staff'] });
   for (const channelId of ['zoo', 'open-a', 'open-b', 'lobby']) await call('boss', 'CreateChannel', { channelId });
   for (const channelId of ['zoo', 'open-b', 'lobby'])
@@ -56,7 +53,6 @@ before(async () => {
     directs.push((await team.call(team.root, 'ImportChannel', source)).channelId);
   }
 });
-after(() => team.destroy());
 
 test('kinds select among what the caller sees, in full pages', async () => {
   const publics = ['a', 'lobby', 'open-a', 'open-b', 'zoo'];

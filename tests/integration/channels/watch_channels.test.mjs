@@ -1,9 +1,10 @@
 // WatchChannels on every protocol, and what private channels have to do with accounts.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { bearer, Team, callOn, outcomeOf } from '../lib/accounts.mjs';
+import { bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { Conversations, base64, openStream } from '../lib/conversations.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const idsOf = (stream) => [...stream.list.keys()].sort();
 const has = (stream, id, fits = () => true) =>
@@ -182,15 +183,14 @@ describe('WatchChannels', { concurrency: true }, () => {
 });
 
 describe('private channels with accounts', () => {
-  let team;
   let ann;
 
-  before(async () => {
-    const auth = '    starter: {conversations: [create]}\n    backend: {conversations: [access]}\n';
-    team = await (await Team.create({ size: 1, auth })).start();
-    ann = await team.join('ann', ['starter']);
-  });
-  after(() => team?.destroy());
+  const { team } = sharedTeam(
+    { size: 1, auth: '    starter: {conversations: [create]}\n    backend: {conversations: [access]}\n' },
+    async () => {
+      ann = await team.join('ann', ['starter']);
+    },
+  );
 
   async function open(t, headers, method, request) {
     const stream = await openStream(team, 'ws', team.cluster.knownLeader, headers, method, request);

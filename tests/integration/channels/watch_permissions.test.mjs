@@ -1,8 +1,8 @@
 // WatchChannels resends a channel when the caller's permissions in it change.
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { describe, test } from 'node:test';
 import { openStream } from '../lib/conversations.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { ROLES, Session } from './permissions/callers.mjs';
 import { KINDS, findChannel, makeChannel } from './permissions/channels.mjs';
 
@@ -42,23 +42,15 @@ const CHANGES = {
 };
 
 describe('watching permissions', { concurrency: true }, () => {
-  let team;
-  let follower;
-
-  before(async () => {
-    team = await Team.create({ auth: ROLES });
-    await team.start();
-    [follower] = team.cluster.followersOf(team.cluster.knownLeader);
-  });
-  after(() => team?.destroy());
+  const { team } = sharedTeam({ auth: ROLES });
 
   for (const [what, [caller, kind, name, ...steps]] of Object.entries(CHANGES)) {
     test(`the list follows ${what}, and is absent without the option`, async (t) => {
-      const session = await Session.open(team, follower, caller);
+      const session = await Session.open(team, team.follower, caller);
       t.after(() => session.close());
       const { channelId } = await makeChannel(session, KINDS[kind]);
       async function watch(options) {
-        const stream = await openStream(team, 'ws', follower, session.headers, 'WatchChannels', {
+        const stream = await openStream(team, 'ws', team.follower, session.headers, 'WatchChannels', {
           prefix: channelId,
           ...options,
         });

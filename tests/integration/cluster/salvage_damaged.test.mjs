@@ -5,12 +5,13 @@ import { execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { cpSync, existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, afterEach, before, beforeEach, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { afterEach, beforeEach, test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { BUILD, runDaemon, until } from '../lib/cluster.mjs';
 import { base64, textOf } from '../lib/conversations.mjs';
 import { download, sha256, upload } from '../lib/files.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { enableTotp, totp } from '../lib/totp.mjs';
 
 const PAGE_BYTES = 4096;
@@ -19,20 +20,18 @@ const ROLES = `    owner: {channels: {"*": [read, send, create, manage, moderate
     manager: {conversations: [manage]}\n`;
 const BROKEN = randomBytes(150000);
 
-let team;
-let node;
 let healthy; // a copy of the data_dir
 let healthyHash;
 let out;
 const people = {};
 const ids = {};
 
-const call = (who, method, request) => team.connect(node, people[who], method, request);
+const call = (who, method, request) => team.connect(team.node, people[who], method, request);
 const outcome = (...args) => outcomeOf(call(...args));
 const history = async (who, channelId, more) =>
   (await call(who, 'ReadHistory', { channelId, limit: 1000, ...more })).messages;
-const fetchFile = (file) => download(node, file.fileId, people.ann);
-const daemon = (...flags) => runDaemon(['-config', node.configPath, ...flags]);
+const fetchFile = (file) => download(team.node, file.fileId, people.ann);
+const daemon = (...flags) => runDaemon(['-config', team.node.configPath, ...flags]);
 const verify = () => JSON.parse(execFileSync(join(BUILD, 'raftogramctl'), ['backup', 'verify', out, '-o', 'json']));
 const subjectKey = (subject) => createHash('sha256').update(subject).digest().subarray(0, 12);
 const bytesOf = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part, 'latin1')));
@@ -46,7 +45,7 @@ async function runImport() {
 }
 
 function editStore(edit) {
-  const path = join(node.dataDir, 'store', 'data.mdb');
+  const path = join(team.node.dataDir, 'store', 'data.mdb');
   const bytes = readFileSync(path);
   edit(bytes);
   writeFileSync(path, bytes);
@@ -82,12 +81,12 @@ async function salvage() {
 async function serve() {
   team.cluster.startAll();
   await team.cluster.leader();
-  await team.cluster.ready(node);
+  await team.cluster.ready(team.node);
 }
 
 async function restore() {
   verify();
-  rmSync(node.dataDir, { recursive: true });
+  rmSync(team.node.dataDir, { recursive: true });
   assert.equal((await daemon('-restore', out, '-keep-credentials')).code, 0);
   await serve();
 }
@@ -114,7 +113,7 @@ async function populate() {
     ['broken', BROKEN],
     ['sound', randomBytes(70000)],
   ]) {
-    ids[name] = await upload(node, 'general', bytes, { name, headers: people.ann });
+    ids[name] = await upload(team.node, 'general', bytes, { name, headers: people.ann });
     await call('ann', 'SendMessage', {
       channelId: 'general',
       payload: base64(`see ${name}`),
@@ -178,32 +177,30 @@ async function populate() {
   }
 }
 
-before(async () => {
-  team = await Team.create({ size: 1, auth: ROLES, extra: 'files: {quota: 16MiB}\nsearch: {enabled: true}' });
-  [node] = team.cluster.nodes;
-  await team.start();
-  await populate();
-  await call('root', 'Compact');
-  await team.cluster.stopNode(0);
-  healthy = join(team.cluster.dir, 'healthy');
-  out = join(team.cluster.dir, 'backup');
-  cpSync(node.dataDir, healthy, { recursive: true, filter: (path) => !path.endsWith('reserve') });
-  assert.equal((await daemon('-salvage', out, '-skip-damaged')).code, 0);
-  healthyHash = verify().stateHash;
-});
+const { team } = sharedTeam(
+  { size: 1, auth: ROLES, extra: 'files: {quota: 16MiB}\nsearch: {enabled: true}' },
+  async () => {
+    await populate();
+    await call('root', 'Compact');
+    await team.cluster.stopNode(0);
+    healthy = join(team.cluster.dir, 'healthy');
+    out = join(team.cluster.dir, 'backup');
+    cpSync(team.node.dataDir, healthy, { recursive: true, filter: (path) => !path.endsWith('reserve') });
+    assert.equal((await daemon('-salvage', out, '-skip-damaged')).code, 0);
+    healthyHash = verify().stateHash;
+  },
+);
 
 beforeEach(() => {
   rmSync(out, { force: true });
-  rmSync(node.dataDir, { recursive: true });
-  cpSync(healthy, node.dataDir, { recursive: true });
+  rmSync(team.node.dataDir, { recursive: true });
+  cpSync(healthy, team.node.dataDir, { recursive: true });
 });
 
 afterEach(async () => {
-  if (node.process.isRunning) await team.cluster.kill(0);
+  if (team.node.process.isRunning) await team.cluster.kill(0);
   team.cluster.closeClients();
 });
-
-after(() => team.destroy());
 
 test('a flipped bit in a file, a message and a key costs only those, and each refusal points to the flag', async () => {
   damage(BROKEN.subarray(70000, 70032));
@@ -213,7 +210,7 @@ test('a flipped bit in a file, a message and a key costs only those, and each re
   const plain = await daemon('-salvage', out);
   assert.deepEqual([plain.code, existsSync(out)], [1, false]);
   assert.match(plain.stderr, /-skip-damaged/);
-  writeFileSync(join(node.dataDir, 'store', 'suspect'), '');
+  writeFileSync(join(team.node.dataDir, 'store', 'suspect'), '');
   assert.match((await daemon()).stderr, /-skip-damaged/);
 
   const report = await salvage();
@@ -303,7 +300,10 @@ test('lost accounts, blocks, members, tokens, hooks and channel rows never widen
   await call('ann', 'ArchiveChannel', { channelId: ids.private, isArchived: false });
   await call('ann', 'AddChannelMembers', { channelId: ids.private, userIds: ['cyd'] });
   await call('ann', 'RemoveChannelMember', { channelId: ids.private, userId: 'bob' });
-  assert.equal((await fetch(`http://${node.http}${ids.hook.path}`, { method: 'POST', body: 'posted' })).status, 404);
+  assert.equal(
+    (await fetch(`http://${team.node.http}${ids.hook.path}`, { method: 'POST', body: 'posted' })).status,
+    404,
+  );
   assert.equal((await fetchFile(ids.broken)).status, 404);
   await assertWorks();
 });
@@ -369,7 +369,7 @@ for (const [what, width, lost] of [
         targetSequence: '100',
         clientMessageId: 'deletion',
       });
-      await fetch(`http://${node.http}${ids.hook.path}`, {
+      await fetch(`http://${team.node.http}${ids.hook.path}`, {
         method: 'POST',
         body: 'posted',
         headers: { 'idempotency-key': 'k' },
@@ -411,7 +411,7 @@ test('an account whose second factor is damaged stays closed to its password', a
   assert.match(await salvage(), /second factor.*accepts only recovery codes/);
   await restore();
   const logIn = (secondFactor) =>
-    outcomeOf(team.connect(node, {}, 'Login', { userId: 'fay', password: PASSWORD, secondFactor }));
+    outcomeOf(team.connect(team.node, {}, 'Login', { userId: 'fay', password: PASSWORD, secondFactor }));
   assert.equal(await logIn(''), 'UNAUTHENTICATED SECOND_FACTOR_REQUIRED');
   assert.equal(await logIn(totp(ids.factor.secret, 1)), 'UNAUTHENTICATED LOGIN_FAILED');
   assert.equal(await logIn(ids.factor.recoveryCodes[0]), 'OK');
@@ -517,11 +517,11 @@ test('damage to the log is named, and the store is saved', async () => {
   for (const text of ['in the log', 'after it'])
     await call('ann', 'SendMessage', { channelId: 'general', payload: base64(text) });
   await team.cluster.stopNode(0);
-  cpSync(join(healthy, 'store'), join(node.dataDir, 'store'), { recursive: true });
-  for (const name of readdirSync(join(node.dataDir, 'log'))) {
-    const bytes = readFileSync(join(node.dataDir, 'log', name));
+  cpSync(join(healthy, 'store'), join(team.node.dataDir, 'store'), { recursive: true });
+  for (const name of readdirSync(join(team.node.dataDir, 'log'))) {
+    const bytes = readFileSync(join(team.node.dataDir, 'log', name));
     if (bytes.includes('in the log')) bytes[bytes.indexOf('in the log')] ^= 1;
-    writeFileSync(join(node.dataDir, 'log', name), bytes);
+    writeFileSync(join(team.node.dataDir, 'log', name), bytes);
   }
   assert.match(await salvage(), /all entries after \d+ are left out/);
   assert.equal(verify().stateHash, healthyHash);
@@ -535,7 +535,7 @@ test('a meta row is found without its sizes, flags and offset', async () => {
     assert.doesNotMatch(await salvage(), /left out/, `${name} ${offset}`);
     assert.equal(verify().stateHash, healthyHash);
     rmSync(out);
-    cpSync(join(healthy, 'store'), join(node.dataDir, 'store'), { recursive: true });
+    cpSync(join(healthy, 'store'), join(team.node.dataDir, 'store'), { recursive: true });
   }
   editStore((bytes) => {
     const row = bytesOf([6, 0], 'format');
@@ -555,7 +555,7 @@ test('damage that cannot be skipped gets advice that holds for a cluster of one'
   assert.match(compacted, /restore the latest backup/);
   assert.doesNotMatch(compacted, /another node|start th/);
 
-  rmSync(node.dataDir, { recursive: true });
+  rmSync(team.node.dataDir, { recursive: true });
   await serve();
   await team.cluster.stopNode(0);
   assert.match(await refusal(), /the log is complete: start the node/);

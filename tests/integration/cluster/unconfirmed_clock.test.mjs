@@ -2,8 +2,8 @@
 // Long: it restarts a cluster for each case.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
-import { Team, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { DAY_MS, HOUR_MS, YEAR_MS, setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
@@ -11,6 +11,7 @@ import { IrcClient } from '../lib/irc.mjs';
 import { withLeader } from '../lib/leading.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
 import { metric } from '../lib/prometheus.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { callSlack } from '../lib/slack.mjs';
 import { SlackSocket } from '../lib/slack_socket.mjs';
 import { inSeconds } from '../lib/tokens.mjs';
@@ -18,14 +19,12 @@ import { enableTotp } from '../lib/totp.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 
 const RETRY = 'UNAVAILABLE NO_QUORUM';
-let team, cluster, wrong, second, third;
+let cluster, wrong, second, third;
 
-before(async () => {
-  team = await (await Team.create({ irc: true, extra: 'slack: {enabled: true}' })).start();
+const { team } = sharedTeam({ irc: true, extra: 'slack: {enabled: true}' }, async () => {
   ({ cluster } = team);
   [wrong, second, third] = cluster.nodes;
 });
-after(() => team.destroy());
 
 const ask = (headers) => outcomeOf(team.connect(wrong, headers, 'Status'));
 const dated = (iat, exp) =>

@@ -1,25 +1,24 @@
 // On a terminal, raftogramctl asks before a step that cannot be undone.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { test } from 'node:test';
 import { ctl, onTerminal } from '../lib/ctl.mjs';
 import { upload } from '../lib/files.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 import { change, create, listed } from '../lib/schedules.mjs';
 import { FLOOR } from '../lib/formats.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
-let team;
 let flags;
 
-before(async () => {
-  const auth = '    manager: {channels: {"*": [read, manage]}}';
-  team = await (await Team.create({ size: 1, maxFormat: FLOOR, auth, extra: 'files: {quota: 64MiB}' })).start();
-  await team.cluster.liftMaxFormat();
-  await team.cluster.leader();
-  const token = saveSecret(team.cluster.dir, 'token', team.issuer.token('operator', ['admin', 'manager']));
-  flags = ['-addr', team.cluster.nodes[0].grpc, '-timeout', '40s', '-token-file', token];
-});
-after(() => team.destroy());
+const { team } = sharedTeam(
+  { size: 1, maxFormat: FLOOR, auth: '    manager: {channels: {"*": [read, manage]}}', extra: 'files: {quota: 64MiB}' },
+  async () => {
+    await team.cluster.liftMaxFormat();
+    await team.cluster.leader();
+    const token = saveSecret(team.cluster.dir, 'token', team.issuer.token('operator', ['admin', 'manager']));
+    flags = ['-addr', team.cluster.nodes[0].grpc, '-timeout', '40s', '-token-file', token];
+  },
+);
 
 const json = async (...args) => JSON.parse((await ctl([...flags, ...args, '-o', 'json'])).stdout);
 

@@ -1,20 +1,18 @@
 // raftogramctl says on stderr what else a change has ended or paused, also when it does not ask first.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { Team } from '../lib/accounts.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 import { grpc } from '../lib/messenger.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const ROLES = `    keeper: {channels: {"*": [read, send, create, manage, moderate]}, conversations: [create], cluster: [users]}
     creator: {channels: {"*": [read, send, create]}, conversations: [create]}`;
 const sessions = {};
 const flags = {};
-let team;
 
-before(async () => {
-  team = await (await Team.create({ size: 1, auth: ROLES })).start();
+const { team } = sharedTeam({ size: 1, auth: ROLES }, async () => {
   for (const [id, role] of Object.entries({ ann: 'keeper', bob: 'keeper', cy: 'creator', eve: 'keeper' })) {
     sessions[id] = await team.join(id, [role]);
     flags[id] = [
@@ -25,7 +23,6 @@ before(async () => {
     ];
   }
 });
-after(() => team.destroy());
 
 /** @type {(line: string, who?: string) => Promise<{stdout: string, stderr: string}>} */
 const run = (line, who = 'ann') => ctl([...flags[who], ...line.split(' ')]);

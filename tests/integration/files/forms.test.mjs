@@ -4,38 +4,32 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
-import { after, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { download, sha256 } from '../lib/files.mjs';
 import { exchange } from '../lib/http.mjs';
 import { curl } from '../lib/senders.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const PHOTO = randomBytes(3 << 20); // far more than a node holds of an upload
 const TYPE = { 'content-type': 'multipart/form-data; boundary=b' };
 const FILE = '--b\r\nContent-Disposition: form-data; name="file"; filename="a.txt"\r\n\r\n';
 
-let team;
-let node;
 let ann;
 
-before(async () => {
-  team = await Team.create({ size: 1, extra: 'files: {quota: 32MiB, max_bytes: 4MiB}' });
-  await team.start();
-  [node] = team.cluster.nodes;
+const { team } = sharedTeam({ size: 1, extra: 'files: {quota: 32MiB, max_bytes: 4MiB}' }, async () => {
   ann = await team.join('ann');
 });
-after(() => team?.destroy());
 
 const post = (body, { query = 'channel=a', headers = ann } = {}) =>
-  exchange(node, `/v1/files?${query}`, { method: 'POST', body, headers: { ...TYPE, ...headers } });
+  exchange(team.node, `/v1/files?${query}`, { method: 'POST', body, headers: { ...TYPE, ...headers } });
 
 test('curl -F stores the file, with its name and type', async () => {
-  const path = `${node.dataDir}.jpg`;
+  const path = `${team.node.dataDir}.jpg`;
   writeFileSync(path, PHOTO);
   const file = JSON.parse(
     await curl(
-      `http://${node.http}/v1/files?channel=a`,
+      `http://${team.node.http}/v1/files?channel=a`,
       '-H',
       `authorization: ${ann.authorization}`,
       '-F',
@@ -47,13 +41,13 @@ test('curl -F stores the file, with its name and type', async () => {
     ),
   );
   assert.deepEqual([file.name, file.contentType, file.sha256], ['photo é.jpg', 'image/jpeg', sha256(PHOTO)]);
-  assert.ok((await download(node, file.fileId, ann)).bytes.equals(PHOTO));
+  assert.ok((await download(team.node, file.fileId, ann)).bytes.equals(PHOTO));
 });
 
 test("fetch's FormData works, and the query's name replaces the file's", async () => {
   const body = new FormData();
   body.append('upload', new Blob([]), 'empty.txt');
-  const response = await fetch(`http://${node.http}/v1/files?channel=a&name=other.txt`, {
+  const response = await fetch(`http://${team.node.http}/v1/files?channel=a&name=other.txt`, {
     method: 'POST',
     body,
     headers: ann,
@@ -87,7 +81,7 @@ test('a form without exactly one whole file is refused, and leaves nothing', asy
 
 test('a client may leave before its file begins, or in the middle of it', async () => {
   for (const piece of ['--b\r\n', `${FILE}half`]) {
-    const sent = request(`http://${node.http}/v1/files?channel=a`, {
+    const sent = request(`http://${team.node.http}/v1/files?channel=a`, {
       method: 'POST',
       headers: { ...TYPE, ...ann, expect: '100-continue' },
     });

@@ -1,25 +1,23 @@
 // A group's channels follow its members, and groups of more than 1,000.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, textOf } from '../lib/conversations.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { Provider } from '../provisioning/provider.mjs';
 
-const users = {};
-let team;
 let provider;
 
-before(async () => {
-  const auth = '    maker: {channels: {"*": [read, send, create, manage]}, conversations: [create]}';
-  team = await (await Team.create({ auth })).start();
-  provider = await Provider.create(team);
-  users.ida = await team.join('ida', ['admin', 'maker']);
-  for (const who of ['ann', 'bob', 'cy']) users[who] = await team.join(who, ['maker']);
-});
-after(() => team?.destroy());
+const { team, call } = sharedTeam(
+  { auth: '    maker: {channels: {"*": [read, send, create, manage]}, conversations: [create]}' },
+  async () => {
+    provider = await Provider.create(team);
+    await team.join('ida', ['admin', 'maker']);
+    for (const who of ['ann', 'bob', 'cy']) await team.join(who, ['maker']);
+  },
+);
 
-const call = (who, method, request) => team.call(users[who], method, request);
 const createPrivate = async (name, who = 'ida') =>
   (await call(who, 'CreatePrivateChannel', { name })).channel.channelId;
 const setChannels = (groupId, ...channelIds) => call('ida', 'SetGroupChannels', { groupId, channelIds });

@@ -1,26 +1,24 @@
 // raftogramctl and Slack's API with a group's channels, and with a group that is too large to be listed.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
 import { Provider } from '../provisioning/provider.mjs';
 
-/** @type {Team} */
-let team;
 /** @type {string[]} */
 let flags;
 
-before(async () => {
-  const auth = '    starter: {conversations: [create]}';
-  team = await (await Team.create({ size: 1, auth, extra: 'slack: {enabled: true}' })).start();
-  await admin('SetRoles', { userId: 'root', roles: ['admin', 'starter'] });
-  const token = saveSecret(team.cluster.dir, 'root.token', team.root.authorization.slice('Bearer '.length));
-  flags = ['-addr', team.cluster.nodes[0].grpc, '-timeout', '30s', '-token-file', token];
-});
-after(() => team?.destroy());
+const { team } = sharedTeam(
+  { size: 1, auth: '    starter: {conversations: [create]}', extra: 'slack: {enabled: true}' },
+  async () => {
+    await admin('SetRoles', { userId: 'root', roles: ['admin', 'starter'] });
+    const token = saveSecret(team.cluster.dir, 'root.token', team.root.authorization.slice('Bearer '.length));
+    flags = ['-addr', team.cluster.nodes[0].grpc, '-timeout', '30s', '-token-file', token];
+  },
+);
 
 const admin = (method, request) => team.call(team.root, method, request);
 const group = (args, code) => ctl([...flags, 'group', ...args], { code });

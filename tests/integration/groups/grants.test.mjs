@@ -1,22 +1,20 @@
 // A group takes away only what it gave, and keeps its channels through the archive, the trash and making private.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
-const users = {};
-let team;
 let groupCount = 0;
 
-before(async () => {
-  const auth = '    maker: {channels: {"*": [read, send, create, manage]}, conversations: [create, manage]}';
-  team = await (await Team.create({ size: 1, auth })).start();
-  users.ida = await team.join('ida', ['admin', 'maker']);
-  for (const who of ['ann', 'bob', 'cy', 'dee', 'eve']) users[who] = await team.join(who, ['maker']);
-});
-after(() => team?.destroy());
+const { team, call } = sharedTeam(
+  { size: 1, auth: '    maker: {channels: {"*": [read, send, create, manage]}, conversations: [create, manage]}' },
+  async () => {
+    await team.join('ida', ['admin', 'maker']);
+    for (const who of ['ann', 'bob', 'cy', 'dee', 'eve']) await team.join(who, ['maker']);
+  },
+);
 
-const call = (who, method, request) => team.call(users[who], method, request);
 const createPrivate = async (more) =>
   (await call('ida', 'CreatePrivateChannel', { name: 'x', ...more })).channel.channelId;
 const setMembers = (groupId, ...memberIds) => call('ida', 'SetGroup', { groupId, memberIds });

@@ -1,37 +1,31 @@
 // Groups and their mentions, through a follower.
 // Long: it creates 1000 accounts.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { PASSWORD, saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const TAKEN = 'ALREADY_EXISTS USER_EXISTS';
 const INVALID = 'INVALID_ARGUMENT INVALID_FIELD';
-const users = {};
-let team;
-let follower;
 
-before(async () => {
-  team = await (
-    await Team.create({
-      auth: `    starter: {channels: {"*": [read, send]}, conversations: [create]}
+const { team, call, say } = sharedTeam(
+  {
+    auth: `    starter: {channels: {"*": [read, send]}, conversations: [create]}
     outsider: {channels: {"elsewhere": [read]}}`,
-    })
-  ).start();
-  for (const [who, role] of Object.entries({ ann: 'starter', bob: 'member', cy: 'member', otto: 'outsider' }))
-    users[who] = await team.join(who, [role]);
-  users.root = team.root;
-  [follower] = team.cluster.followersOf(team.cluster.knownLeader);
-});
-after(() => team.destroy());
+    route: { to: 'follower', isSteady: true },
+  },
+  async () => {
+    for (const [who, role] of Object.entries({ ann: 'starter', bob: 'member', cy: 'member', otto: 'outsider' }))
+      await team.join(who, [role]);
+  },
+);
 
-const call = (who, method, request) => team.grpc(follower, users[who], method, request, { isSteady: true });
 const set = (groupId, memberIds = [], more = {}) => call('root', 'SetGroup', { groupId, memberIds, ...more });
 const create = async (channelId) => (await call('root', 'CreateChannel', { channelId })).channelId;
-const say = (who, channelId, text, more) => call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
 const mentionsIn = async (channelId) =>
   (await call('ann', 'ReadHistory', { channelId })).messages.map(({ mentioned }) => [
     mentioned.userIds,
@@ -166,7 +160,7 @@ test('in a private channel only its members are reached', async () => {
 
 test('a guest cannot list groups, and their mention of one counts for nothing', async () => {
   const channelId = await create('shared');
-  users.gil = await team.join('gil');
+  await team.join('gil');
   for (const who of ['gil', 'cy']) await call(who, 'JoinChannel', { channelId });
   await call('root', 'SetGuest', { userId: 'gil', isGuest: true });
   await set('staff', ['bob', 'gil']);
@@ -208,9 +202,9 @@ test("one message's groups reach at most 1000 people, also after a restart", asy
   await say('ann', channelId, '@big @part @more');
   const batch = { messages: Array(17).fill({ channelId, payload: base64('@big') }) };
   assert.equal(await outcomeOf(call('ann', 'SendMessages', batch)), 'INVALID_ARGUMENT BATCH_TOO_LARGE');
-  await follower.process.stop();
-  team.cluster.startNode(follower.index);
-  await team.cluster.ready(follower);
+  await team.follower.process.stop();
+  team.cluster.startNode(team.follower.index);
+  await team.cluster.ready(team.follower);
   assert.deepEqual(await mentionsIn(channelId), [[[], ['big', 'part']]]);
   assert.deepEqual(
     [await inboxOf('bob', channelId), await countOf('bob', channelId), await countOf('cy', channelId)],
@@ -221,7 +215,7 @@ test("one message's groups reach at most 1000 people, also after a restart", asy
 
 test('raftogramctl group set keeps what it is not told to change', async () => {
   const token = saveSecret(team.cluster.dir, 'set.token', team.root.authorization.slice('Bearer '.length));
-  const flags = ['-addr', follower.grpc, '-timeout', '30s', '-token-file', token, '-o', 'json'];
+  const flags = ['-addr', team.follower.grpc, '-timeout', '30s', '-token-file', token, '-o', 'json'];
   const run = async (...args) => {
     const { group } = JSON.parse((await ctl([...flags, 'group', 'set', 'duty', ...args])).stdout);
     return [group.name, group.memberIds];
@@ -240,7 +234,7 @@ test('raftogramctl group set keeps what it is not told to change', async () => {
 test('raftogramctl sets, lists and deletes them, and a backup with them is sound', async () => {
   const token = saveSecret(team.cluster.dir, 'root.token', team.root.authorization.slice('Bearer '.length));
   const run = async (...args) =>
-    (await ctl(['-addr', follower.grpc, '-timeout', '30s', '-token-file', token, ...args])).stdout;
+    (await ctl(['-addr', team.follower.grpc, '-timeout', '30s', '-token-file', token, ...args])).stdout;
   assert.match(
     await run('group', 'set', 'zed', 'cy,bob', '-name', 'The last'),
     /^GROUP.*\nzed +The last +2 +- +bob,cy\n$/,

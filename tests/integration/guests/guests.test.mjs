@@ -1,8 +1,8 @@
 // Guests, through a follower of one cluster.
 // Long: a dozen scenarios, with a password hash for each guest.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, basic, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { basic, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, openStream, summaryOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
@@ -12,43 +12,37 @@ import { IrcClient } from '../lib/irc.mjs';
 import { PASSWORD, saveSecret } from '../lib/logins.mjs';
 import { callTool } from '../lib/mcp.mjs';
 import { errorDetails } from '../lib/messenger.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 
 const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
 const ABSENT = 'NOT_FOUND CHANNEL_NOT_FOUND';
 const INVALID = 'INVALID_ARGUMENT INVALID_FIELD';
-const users = {};
-let team;
-let follower;
 
-before(async () => {
-  team = await (
-    await Team.create({
-      irc: true,
-      extra: 'mcp: {enabled: true}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}',
-      auth: `    staff: {channels: {"*": [read, send, create]}, conversations: [create], kv: {"*": [read]}}
+const { team, users, call, say } = sharedTeam(
+  {
+    irc: true,
+    extra: 'mcp: {enabled: true}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}',
+    auth: `    staff: {channels: {"*": [read, send, create]}, conversations: [create], kv: {"*": [read]}}
     boss: {channels: {"*": [read, send, create, manage]}, conversations: [create], cluster: [users]}
     narrow: {channels: {"open-*": [read, send]}}`,
-    })
-  ).start();
-  users.root = team.root;
-  for (const [who, role] of [
-    ['boss', 'boss'],
-    ['ann', 'staff'],
-    ['bob', 'staff'],
-  ])
-    users[who] = await team.join(who, [role]);
-  follower = team.cluster.nodes.find((node) => node !== team.cluster.knownLeader);
-});
-after(() => team.destroy());
+    route: { to: 'follower', isSteady: true },
+  },
+  async () => {
+    for (const [who, role] of [
+      ['boss', 'boss'],
+      ['ann', 'staff'],
+      ['bob', 'staff'],
+    ])
+      await team.join(who, [role]);
+  },
+);
 
-const call = (who, method, request) => team.grpc(follower, users[who], method, request, { isSteady: true });
 const outcome = (who, method, request) => outcomeOf(call(who, method, request));
 const tokenOf = (who) => users[who].authorization.slice('Bearer '.length);
 const create = async (channelId) => (await call('boss', 'CreateChannel', { channelId })).channelId;
 const createPrivate = async (who, request) => (await call(who, 'CreatePrivateChannel', request)).channel.channelId;
 const add = (channelId, ...userIds) => call('boss', 'AddChannelMembers', { channelId, userIds });
-const say = (who, channelId, text, more) => call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
 const channelsOf = async (who) => (await call(who, 'ListChannels', {})).channels;
 const idsOf = async (who) => (await channelsOf(who)).map(({ channelId }) => channelId);
 const hasGuests = async (who, channelId) =>
@@ -116,11 +110,11 @@ test('a guest reads and sends in their channels, and every other one is absent',
 
   const statuses = [];
   for (const channelId of [shared, other]) {
-    const { fileId } = await upload(follower, channelId, 'plans', { headers: users.ann });
+    const { fileId } = await upload(team.follower, channelId, 'plans', { headers: users.ann });
     await say('ann', channelId, '', { fileIds: [fileId] });
     statuses.push(
-      (await download(follower, fileId, users.gia)).status,
-      (await post(follower, channelId, 'mine', { headers: users.gia })).status < 300,
+      (await download(team.follower, fileId, users.gia)).status,
+      (await post(team.follower, channelId, 'mine', { headers: users.gia })).status < 300,
     );
   }
   assert.deepEqual(statuses, [200, true, 404, false]);
@@ -158,14 +152,14 @@ test('only a holder of manage adds a guest, and leaving or removal ends access a
   await inviteGuest('gil', [first]);
   const watchers = await Promise.all(
     [{}, { readerId: 'gil', joinedOnly: true }].map((request) =>
-      openStream(team, 'grpc', follower, users.gil, 'WatchChannels', request),
+      openStream(team, 'grpc', team.follower, users.gil, 'WatchChannels', request),
     ),
   );
   const shown = (...ids) =>
     Promise.all(
       watchers.map((watcher) => watcher.until(`${ids}`, () => `${[...watcher.list.keys()].sort()}` === `${ids}`)),
     );
-  const ws = await WsClient.open(follower.http);
+  const ws = await WsClient.open(team.follower.http);
   t.after(() => {
     watchers.forEach((watcher) => watcher.close());
     ws.socket.terminate();
@@ -179,7 +173,7 @@ test('only a holder of manage adds a guest, and leaving or removal ends access a
   await shown(first, second);
   assert.deepEqual(Object.keys((await ws.notification('rolesChanged')).grants[0].channels), [first, second]);
 
-  const stream = await openStream(team, 'grpc', follower, users.gil, 'Subscribe', { channelId: second });
+  const stream = await openStream(team, 'grpc', team.follower, users.gil, 'Subscribe', { channelId: second });
   await say('gil', second, 'before');
   await stream.until('the message', () => stream.messages.length === 1);
   await team.call(users.boss, 'RemoveChannelMember', { channelId: second, userId: 'gil' });
@@ -198,7 +192,7 @@ test('an upload does not outlast its channel', async () => {
   const channelIds = [await create('uploading'), await createPrivate('boss', {})];
   await inviteGuest('uma', channelIds);
   for (const channelId of channelIds) {
-    const { body, opened, response } = beginUpload(follower, channelId, { headers: users.uma });
+    const { body, opened, response } = beginUpload(team.follower, channelId, { headers: users.uma });
     await opened;
     await call('boss', 'RemoveChannelMember', { channelId, userId: 'uma' });
     body.end('too late');
@@ -216,10 +210,10 @@ test('a node that lags knows a change of a guest at once', async () => {
     ['SetGuest', { userId: 'glen' }],
   ]) {
     await call('glen', 'WhoAmI');
-    await follower.process.pause();
+    await team.follower.process.pause();
     await team.call(users.boss, method, request);
     const calls = ['SendMessage', 'ReadHistory'].map((name) => outcome('glen', name, { channelId }));
-    follower.process.resume();
+    team.follower.process.resume();
     outcomes.push(...(await Promise.all(calls)));
   }
   assert.deepEqual(outcomes, ['OK', 'OK', ABSENT, ABSENT, 'OK', 'OK']);
@@ -229,7 +223,7 @@ test('a channel that is created again gives no access, and one from the trash do
   const [channelId, trashed] = await Promise.all(['again', 'trashed'].map(create));
   const code = await team.invite({ isGuest: true, channelIds: [channelId, trashed], maxUses: 2 }, users.boss);
   await register('gwen', code);
-  const watcher = await openStream(team, 'grpc', follower, users.gwen, 'WatchChannels');
+  const watcher = await openStream(team, 'grpc', team.follower, users.gwen, 'WatchChannels');
   t.after(() => watcher.close());
   await watcher.complete();
   await call('boss', 'DeleteChannel', { channelId });
@@ -260,7 +254,7 @@ test('a channel that is made private keeps only the guests that it lists', async
 
 test('SetGuest keeps the joined channels that the person may read, and can be undone', async () => {
   const [kept, unreadable, unjoined] = await Promise.all(['open-kept', 'closed', 'open-unjoined'].map(create));
-  users.sam = await team.join('sam', ['boss']);
+  await team.join('sam', ['boss']);
   for (const channelId of [kept, unreadable]) await call('sam', 'JoinChannel', { channelId });
   const secret = await createPrivate('sam', { memberIds: ['ann'] });
   const { path } = await call('sam', 'CreateIncomingHook', { channelId: secret, name: 'ci' });
@@ -285,7 +279,7 @@ test('SetGuest keeps the joined channels that the person may read, and can be un
 });
 
 test('a guest is no admin, and their invites end', async () => {
-  users.ada = await team.join('ada', ['admin']);
+  await team.join('ada', ['admin']);
   const code = await team.invite({}, users.ada);
   for (const userId of ['ada', 'boss']) await call('root', 'SetGuest', { userId, isGuest: true });
   assert.equal(await outcome('root', 'SetGuest', { userId: 'root', isGuest: true }), 'FAILED_PRECONDITION LAST_ADMIN');
@@ -341,7 +335,7 @@ test('an invite skips a channel that was archived or made private since, and the
 
 test('a guest finds only the members of their channels', async (t) => {
   const channelId = await create('finding');
-  users.cy = await team.join('cy', ['staff']);
+  await team.join('cy', ['staff']);
   await call('ann', 'SetProfile', { displayName: 'Ann Émery' });
   await call('cy', 'SetStatus', { text: 'at the dentist' });
   await inviteGuest('gale', [channelId]);
@@ -370,7 +364,7 @@ test('a guest finds only the members of their channels', async (t) => {
 
   const clients = {};
   for (const who of ['ann', 'bob', 'gale']) {
-    clients[who] = new IrcClient(follower.irc);
+    clients[who] = new IrcClient(team.follower.irc);
     t.after(() => clients[who].close());
     await clients[who].register(who, { pass: tokenOf(who) });
     await clients[who].sync();
@@ -383,7 +377,7 @@ test('a guest finds only the members of their channels', async (t) => {
   assert.doesNotMatch(await ask('gale', 'ISON bob'), /bob/);
   assert.doesNotMatch(await ask('gale', 'LIST'), /#a /);
   assert.deepEqual(
-    (await callTool(follower, users.gale, 'find_people', { query: 'bo' })).people.map(({ userId }) => userId),
+    (await callTool(team.follower, users.gale, 'find_people', { query: 'bo' })).people.map(({ userId }) => userId),
     ['boss'],
   );
 });
@@ -392,13 +386,13 @@ test('IRC and MCP say who is a guest', async (t) => {
   const channelId = await create('labels');
   await inviteGuest('gwyn', [channelId]);
   for (const who of ['gwyn', 'boss']) await say(who, channelId, 'hello');
-  const irc = new IrcClient(follower.irc);
+  const irc = new IrcClient(team.follower.irc);
   t.after(() => irc.close());
   await irc.register('ann', { pass: tokenOf('ann') });
   const whois = async (nick) => (await irc.ask(`WHOIS ${nick}`)).map(({ raw }) => raw).join('\n');
   assert.match(await whois('gwyn'), / 320 ann gwyn :is a guest/);
   assert.doesNotMatch(await whois('boss'), / 320 /);
-  const tool = (name, input) => callTool(follower, users.ann, name, input);
+  const tool = (name, input) => callTool(team.follower, users.ann, name, input);
   assert.equal((await tool('find_people', { query: 'gwyn' })).people[0].isGuest, true);
   assert.deepEqual(
     (await tool('list_members', { channelId })).people.map(({ isGuest }) => isGuest),
@@ -413,7 +407,7 @@ test('IRC and MCP say who is a guest', async (t) => {
 test('a mention in another channel does not reach a guest', async () => {
   const [mine, elsewhere] = await Promise.all(['inbox', 'elsewhere'].map(create));
   const mention = (channelId) => ({ channelId, mentioned: { userIds: ['ivy'] } });
-  users.ivy = await team.join('ivy', ['staff']);
+  await team.join('ivy', ['staff']);
   await add(mine, 'ivy');
   await call('ann', 'SendMessages', { messages: [mention(mine), mention(elsewhere)] });
   await call('root', 'SetGuest', { userId: 'ivy', isGuest: true });
@@ -481,7 +475,7 @@ test('raftogramctl invites, makes and lists guests', async () => {
   const channelId = await create('ctl');
   const flags = [
     '-addr',
-    follower.grpc,
+    team.follower.grpc,
     '-timeout',
     '30s',
     '-token-file',

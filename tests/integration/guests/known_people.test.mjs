@@ -2,59 +2,52 @@
 // private channel with cy. `left` has written in `shared` and left it, and she has never met `boss`.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { after, before, test } from 'node:test';
-import { Team, callOn, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { callOn, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, openStream } from '../lib/conversations.mjs';
 import { exchange } from '../lib/http.mjs';
 import { IrcClient } from '../lib/irc.mjs';
 import { callTool } from '../lib/mcp.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 
 const PNG = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==';
 const PEOPLE = ['boss', 'left', 'cy', 'ann', 'gia'];
-const users = {};
-let team;
-let node;
 let own;
 let secret;
 
-const call = (who, method, request) => team.call(users[who], method, request);
-const say = (who, channelId, text, more) => call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
 const tokenOf = (who) => users[who].authorization.slice('Bearer '.length);
 const createPrivate = async (who, request) => (await call(who, 'CreatePrivateChannel', request)).channel.channelId;
 const known = async (more, who = 'gia') => (await call(who, 'GetUsers', { userIds: PEOPLE, ...more })).users;
 const knownIds = async (more, who) => (await known(more, who)).map(({ userId }) => userId);
 
-before(async () => {
-  team = await (
-    await Team.create({
-      size: 1,
-      irc: true,
-      extra: 'mcp: {enabled: true}\nslack: {enabled: true}',
-      auth: '    staff: {channels: {"*": [read, send, create, manage]}, conversations: [create]}',
-    })
-  ).start();
-  [node] = team.cluster.nodes;
-  users.root = team.root;
-  for (const who of PEOPLE) {
-    users[who] = await team.join(who, ['staff']);
-    await call(who, 'SetProfile', { displayName: `Dr ${who}` });
-    await call(who, 'SetAvatar', { image: PNG });
-  }
-  await call('root', 'SetGuest', { userId: 'gia', isGuest: true });
-  for (const channelId of ['shared', 'hidden']) await call('ann', 'CreateChannel', { channelId });
-  await call('ann', 'AddChannelMembers', { channelId: 'shared', userIds: ['gia', 'left'] });
-  await say('left', 'shared', 'goodbye, @boss');
-  await call('left', 'LeaveChannel', { channelId: 'shared' });
-  own = await createPrivate('cy', { memberIds: ['boss'], history: 'SINCE_JOIN' });
-  secret = await createPrivate('ann', { memberIds: ['boss'] });
-  for (const channelId of ['hidden', own, secret]) await say('boss', channelId, 'not for guests');
-  await call('boss', 'RemoveChannelMember', { channelId: own });
-  await call('cy', 'AddChannelMembers', { channelId: own, userIds: ['gia'] });
-  await call('boss', 'TrashChannel', { channelId: await createPrivate('boss', { memberIds: ['gia'] }) });
-});
-after(() => team.destroy());
+const { team, users, call, say } = sharedTeam(
+  {
+    size: 1,
+    irc: true,
+    extra: 'mcp: {enabled: true}\nslack: {enabled: true}',
+    auth: '    staff: {channels: {"*": [read, send, create, manage]}, conversations: [create]}',
+  },
+  async () => {
+    for (const who of PEOPLE) {
+      await team.join(who, ['staff']);
+      await call(who, 'SetProfile', { displayName: `Dr ${who}` });
+      await call(who, 'SetAvatar', { image: PNG });
+    }
+    await call('root', 'SetGuest', { userId: 'gia', isGuest: true });
+    for (const channelId of ['shared', 'hidden']) await call('ann', 'CreateChannel', { channelId });
+    await call('ann', 'AddChannelMembers', { channelId: 'shared', userIds: ['gia', 'left'] });
+    await say('left', 'shared', 'goodbye, @boss');
+    await call('left', 'LeaveChannel', { channelId: 'shared' });
+    own = await createPrivate('cy', { memberIds: ['boss'], history: 'SINCE_JOIN' });
+    secret = await createPrivate('ann', { memberIds: ['boss'] });
+    for (const channelId of ['hidden', own, secret]) await say('boss', channelId, 'not for guests');
+    await call('boss', 'RemoveChannelMember', { channelId: own });
+    await call('cy', 'AddChannelMembers', { channelId: own, userIds: ['gia'] });
+    await call('boss', 'TrashChannel', { channelId: await createPrivate('boss', { memberIds: ['gia'] }) });
+  },
+);
 
 test('GetUsers gives a guest her contacts, and the authors of readable messages that she names', async () => {
   const sequences = Array.from({ length: 1000 }, (_, i) => i);
@@ -66,13 +59,13 @@ test('GetUsers gives a guest her contacts, and the authors of readable messages 
   assert.deepEqual(await knownIds({ channelId: secret, sequences }, 'cy'), PEOPLE);
   assert.equal(await outcomeOf(known({ sequences: [...sequences, 1] })), 'INVALID_ARGUMENT INVALID_FIELD');
   assert.equal(
-    (await callTool(node, users.gia, 'read_messages', { channelId: 'shared' })).messages[0].authorName,
+    (await callTool(team.node, users.gia, 'read_messages', { channelId: 'shared' })).messages[0].authorName,
     'Dr left',
   );
 });
 
 test('a guest gets the pictures of those people alone', async () => {
-  const statusOf = async (path) => (await exchange(node, path, { headers: users.gia })).status;
+  const statusOf = async (path) => (await exchange(team.node, path, { headers: users.gia })).status;
   const statuses = (list) => Promise.all(list.map(({ avatarUrl }) => statusOf(avatarUrl)));
   assert.deepEqual(await statuses(await known({}, 'ann')), [404, 404, 200, 200, 200]);
   const named = await known({ channelId: 'shared', sequences: [1] });
@@ -90,11 +83,11 @@ test('a guest gets the pictures of those people alone', async () => {
 });
 
 test('no protocol tells a guest an unknown person from an id without an account', async (t) => {
-  const irc = new IrcClient(node.irc);
+  const irc = new IrcClient(team.node.irc);
   t.after(() => irc.close());
   await irc.register('gia', { pass: tokenOf('gia') });
   await irc.sync();
-  const slack = async (path) => (await exchange(node, `/slack/api/${path}`, { headers: users.gia })).json;
+  const slack = async (path) => (await exchange(team.node, `/slack/api/${path}`, { headers: users.gia })).json;
   assert.equal((await slack('users.info?user=ann')).ok, true);
   const responsesAbout = async (userId) => {
     const responses = [];
@@ -134,7 +127,7 @@ test('no protocol tells a guest an unknown person from an id without an account'
     ]) {
       responses.push(await slack(path + userId));
     }
-    responses.push(await callTool(node, users.gia, 'find_people', { query: userId }));
+    responses.push(await callTool(team.node, users.gia, 'find_people', { query: userId }));
     return JSON.parse(JSON.stringify(responses).replaceAll(userId, 'ID'));
   };
   assert.deepEqual(await responsesAbout('boss'), await responsesAbout('nemo'));
@@ -170,7 +163,7 @@ test('nothing in a hidden channel causes a frame, or changes a list', async (t) 
   await say('gia', lost, 'following', thread);
   await call('ann', 'SendMessages', { messages: Array(100).fill({ channelId: 'shared', payload: base64('@gia') }) });
   await call('ann', 'RemoveChannelMember', { channelId: lost, userId: 'gia' });
-  const [ws, ann] = await Promise.all([WsClient.open(node.http), WsClient.open(node.http)]);
+  const [ws, ann] = await Promise.all([WsClient.open(team.node.http), WsClient.open(team.node.http)]);
   t.after(() => {
     for (const { socket } of [ws, ann]) socket.terminate();
   });
@@ -203,7 +196,7 @@ test('nothing in a hidden channel causes a frame, or changes a list', async (t) 
   await call('ann', 'SendMessages', { messages: [...mentions, { ...mentions[0], ...thread }] });
   const listsBefore = await lists();
   // A marker's frame would include the count, so wait for two frames of another watcher instead.
-  const witness = await openStream(team, 'ws', node, users.ann, 'WatchChannels', {});
+  const witness = await openStream(team, 'ws', team.node, users.ann, 'WatchChannels', {});
   t.after(() => witness.close());
   await witness.complete();
   const settle = async () => {
@@ -281,7 +274,7 @@ test('a guest in many channels knows a colleague in the last one, in every messa
 });
 
 test("a colleague's message overtakes a guest's burst of mentions", async () => {
-  users.gus = await team.join('gus'); // no estimate of his has been too low yet
+  await team.join('gus'); // no estimate of his has been too low yet
   await call('root', 'SetGuest', { userId: 'gus', isGuest: true });
   await call('ann', 'AddChannelMembers', { channelId: 'shared', userIds: ['gus'] });
   await say('gus', 'shared', 'hello');

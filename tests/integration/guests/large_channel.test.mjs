@@ -1,17 +1,15 @@
 // A guest's search for people, in a channel of thousands.
 // Long: it creates 3000 accounts.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { test } from 'node:test';
 import { metric } from '../lib/prometheus.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const IDS = Array.from({ length: 3000 }, (_, i) => `p${String(i).padStart(4, '0')}`);
 const isContact = (id) => !id.endsWith('7') && !id.startsWith('p11') && !id.startsWith('p12');
-let team;
 let guest;
 
-before(async () => {
-  team = await (await Team.create({ size: 1 })).start();
+const { team } = sharedTeam({ size: 1 }, async () => {
   const call = (method, request) => team.call(team.root, method, request);
   guest = await team.join('gus', ['member']);
   await call('CreateChannel', { channelId: 'all' });
@@ -23,7 +21,6 @@ before(async () => {
     await call('AddChannelMembers', { channelId: 'all', userIds: ids.filter(isContact) });
   }
 });
-after(() => team?.destroy());
 
 test('its pages have exactly the contacts that match', async () => {
   for (const [request, start] of [

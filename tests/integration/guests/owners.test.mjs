@@ -1,31 +1,31 @@
 // No guest owns a channel, and a guest who becomes a member keeps theirs.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
-const users = {};
-let team;
 
-const call = (who, method, request) => team.call(users[who], method, request);
 const outcome = (...args) => outcomeOf(call(...args));
 const setGuest = (userId, isGuest = true) => call('root', 'SetGuest', { userId, isGuest });
 const create = async (who, ...memberIds) => (await call(who, 'CreatePrivateChannel', { memberIds })).channel.channelId;
 const ownerOf = async (channelId) =>
   (await call('boss', 'ListChannelMembers', { channelId })).members.find(({ isOwner }) => isOwner)?.userId;
 
-before(async () => {
-  const auth = `    staff: {channels: {"*": [read, send]}, conversations: [create]}
+const { team, call } = sharedTeam(
+  {
+    size: 1,
+    auth: `    staff: {channels: {"*": [read, send]}, conversations: [create]}
     boss: {channels: {"*": [read, send, create, manage, send_as]}, conversations: [create, manage], cluster: [users]}
-    narrow: {channels: {"open-*": [read, send]}}`;
-  team = await (await Team.create({ size: 1, auth })).start();
-  users.root = team.root;
-  users.boss = await team.join('boss', ['boss']);
-  for (const who of ['ann', 'bob', 'gia']) users[who] = await team.join(who, ['staff']);
-  await setGuest('gia');
-});
-after(() => team.destroy());
+    narrow: {channels: {"open-*": [read, send]}}`,
+  },
+  async () => {
+    await team.join('boss', ['boss']);
+    for (const who of ['ann', 'bob', 'gia']) await team.join(who, ['staff']);
+    await setGuest('gia');
+  },
+);
 
 test('succession, a hand-over and the heir of a disabled owner skip guests', async () => {
   const channelId = await create('ann', 'gia', 'bob');
@@ -50,7 +50,7 @@ test('a channel with only guests has no owner until an admin names one', async (
 });
 
 test('an erasure passes a channel to no guest', async () => {
-  users.eve = await team.join('eve', ['staff']);
+  await team.join('eve', ['staff']);
   const channelId = await create('eve', 'gia', 'bob');
   await call('root', 'SetDisabled', { userId: 'eve', isDisabled: true });
   await call('root', 'EraseUser', { userId: 'eve' });
@@ -69,7 +69,7 @@ test('an import makes no guest the owner', async () => {
 });
 
 test('an owner who becomes a guest stays a member, but is never the owner again', async () => {
-  users.sam = await team.join('sam', ['staff']);
+  await team.join('sam', ['staff']);
   const channelId = await create('sam', 'gia', 'bob');
   await setGuest('sam');
   assert.equal(await outcome('sam', 'RemoveChannelMember', { channelId, userId: 'bob' }), FORBIDDEN);

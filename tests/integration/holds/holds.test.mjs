@@ -1,34 +1,29 @@
 // What a hold covers, what it stops, and what follows when it ends; through a follower.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
-import { base64, textOf } from '../lib/conversations.mjs';
+import { textOf } from '../lib/conversations.mjs';
 import { download, upload } from '../lib/files.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const ON_HOLD = 'FAILED_PRECONDITION ON_HOLD';
 const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
-const users = {};
-let team;
-let follower;
 
-before(async () => {
-  team = await (
-    await Team.create({
-      extra: 'files: {quota: 1MiB}\ndefaults: {trash: 1s}',
-      auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
+const { team, users, call, say } = sharedTeam(
+  {
+    extra: 'files: {quota: 1MiB}\ndefaults: {trash: 1s}',
+    auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
     keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create, manage]}`,
-    })
-  ).start();
-  users.root = await team.join('ida', ['admin', 'keeper']);
-  users.max = await team.join('max', ['keeper']);
-  for (const who of ['ann', 'bob', 'cy', 'dee']) users[who] = await team.join(who, ['maker']);
-  follower = team.cluster.nodes.find((node) => node !== team.cluster.knownLeader);
-});
-after(() => team.destroy());
+    route: { to: 'follower', isSteady: true },
+  },
+  async () => {
+    users.root = await team.join('ida', ['admin', 'keeper']);
+    await team.join('max', ['keeper']);
+    for (const who of ['ann', 'bob', 'cy', 'dee']) await team.join(who, ['maker']);
+  },
+);
 
-const call = (who, method, request) => team.grpc(follower, users[who], method, request, { isSteady: true });
-const say = (who, channelId, text, more) => call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
 const create = async (channelId, more) => (await call('max', 'CreateChannel', { channelId, ...more })).channelId;
 const get = (holdId) => call('root', 'GetHold', { holdId });
 async function hold(holdId, more) {
@@ -116,18 +111,18 @@ test('a hold follows a channel that is made private, and names what it does not 
 test('limits hide messages as anywhere, and the trash and purged files wait for the end of the hold', async () => {
   const channelIds = [await create('limited', { retention: { maxMessages: 1 } }), await create('trashed')];
   await hold('waiting', { channelIds: [...channelIds, await create('files')] });
-  const expired = await upload(follower, 'limited', 'expired', { headers: users.bob });
+  const expired = await upload(team.follower, 'limited', 'expired', { headers: users.bob });
   await say('bob', 'limited', 'one', { fileIds: [expired.fileId] });
   await say('bob', 'limited', 'two');
   await say('bob', 'trashed', 'in the trash');
   await call('max', 'TrashChannel', { channelId: 'trashed' });
   await call('max', 'TrashChannel', { channelId: await create('uncovered') });
   const attach = async (text) => {
-    const { fileId } = await upload(follower, 'files', text, { headers: users.bob });
+    const { fileId } = await upload(team.follower, 'files', text, { headers: users.bob });
     return { fileId, ...(await say('bob', 'files', text, { fileIds: [fileId] })) };
   };
   const [deleted, purged] = [await attach('deleted'), await attach('purged')];
-  const status = async ({ fileId }) => (await download(follower, fileId, users.bob)).status;
+  const status = async ({ fileId }) => (await download(team.follower, fileId, users.bob)).status;
   await say('bob', 'files', '', { kind: 'DELETE', targetSequence: deleted.sequence });
   const counted = async () => (await call('root', 'ListFileUsage', {})).users[0].fileCount;
   await until('the expired file to leave the share', async () => Number(await counted()) === 1);

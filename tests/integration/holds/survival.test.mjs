@@ -3,26 +3,22 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { DAY_MS } from '../lib/clock.mjs';
 import { runDaemon, until } from '../lib/cluster.mjs';
-import { base64, textOf } from '../lib/conversations.mjs';
+import { textOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { download, post, upload } from '../lib/files.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const SECRETS = ['zebra first', 'zebra edited', 'zebra attached', 'zebra streamed', 'zebra expired'];
-const people = {};
-let team;
-let node;
 let saved;
 
-const call = (who, method, request) => team.connect(node, people[who], method, request);
-const say = (who, channelId, text, more) => call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
 const remove = (who, channelId, { sequence }) => say(who, channelId, '', { kind: 'DELETE', targetSequence: sequence });
 const purge = (channelId) => outcomeOf(call('root', 'PurgeChannel', { channelId, upToSequence: 1 }));
-const daemon = (...flags) => runDaemon(['-config', node.configPath, ...flags]);
-const storePath = () => join(node.dataDir, 'store', 'data.mdb');
+const daemon = (...flags) => runDaemon(['-config', team.node.configPath, ...flags]);
+const storePath = () => join(team.node.dataDir, 'store', 'data.mdb');
 
 async function storedSecrets() {
   await call('root', 'Compact');
@@ -36,29 +32,32 @@ async function restore(whileStopped, ...flags) {
   rmSync(saved, { force: true });
   await daemon('-salvage', saved, ...flags);
   await ctl(['backup', 'verify', saved]);
-  rmSync(node.dataDir, { recursive: true });
+  rmSync(team.node.dataDir, { recursive: true });
   assert.equal((await daemon('-restore', saved, '-keep-credentials')).code, 0);
   team.cluster.closeClients();
   team.cluster.startAll();
   await team.cluster.leader();
-  await team.cluster.ready(node);
+  await team.cluster.ready(team.node);
 }
 
-before(async () => {
-  team = await Team.create({ size: 1, extra: 'files: {quota: 1MiB, quota_per_user: 100KiB}\nsearch: {enabled: true}' });
-  [node] = (await team.start()).cluster.nodes;
-  saved = join(team.cluster.dir, 'backup');
-  people.root = team.root;
-  for (const who of ['ann', 'bob']) people[who] = await team.join(who);
-  for (const channelId of ['held', 'free']) await call('root', 'CreateChannel', { channelId });
-  await call('root', 'CreateBot', { userId: 'bot', roles: ['member'] });
-  people.bot = bearer((await call('root', 'CreateToken', { userId: 'bot', name: 'test' })).token);
-  await call('root', 'SetHold', { holdId: 'case', name: 'the damaged case', userIds: ['ann'] });
-});
-after(() => team.destroy());
+const { team, users, call, say } = sharedTeam(
+  {
+    size: 1,
+    extra: 'files: {quota: 1MiB, quota_per_user: 100KiB}\nsearch: {enabled: true}',
+    route: { to: 'leader', protocol: 'connect' },
+  },
+  async () => {
+    saved = join(team.cluster.dir, 'backup');
+    for (const who of ['ann', 'bob']) await team.join(who);
+    for (const channelId of ['held', 'free']) await call('root', 'CreateChannel', { channelId });
+    await call('root', 'CreateBot', { userId: 'bot', roles: ['member'] });
+    users.bot = bearer((await call('root', 'CreateToken', { userId: 'bot', name: 'test' })).token);
+    await call('root', 'SetHold', { holdId: 'case', name: 'the damaged case', userIds: ['ann'] });
+  },
+);
 
 test('a deleted message, its edits, its file, a streamed answer and an expired one are kept, and no reader sees them', async () => {
-  const { fileId } = await upload(node, 'held', SECRETS[2], { headers: people.ann });
+  const { fileId } = await upload(team.node, 'held', SECRETS[2], { headers: users.ann });
   await call('root', 'CreateChannel', { channelId: 'short', retention: { maxMessages: 1 } });
   for (const text of [SECRETS[4], 'newest']) await say('ann', 'short', text);
   const first = await say('ann', 'held', SECRETS[0], { fileIds: [fileId], mentioned: { userIds: ['bob'] } });
@@ -72,7 +71,7 @@ test('a deleted message, its edits, its file, a streamed answer and an expired o
     assert.equal((await call(who, 'ReadHistory', { channelId: 'held' })).messages.filter((m) => m.payload).length, 0);
     assert.deepEqual((await call(who, 'SearchMessages', { query: 'zebra' })).hits ?? [], []);
     assert.deepEqual((await call(who, 'ListInbox', {})).items ?? [], []);
-    assert.equal((await download(node, fileId, people[who])).status, 404);
+    assert.equal((await download(team.node, fileId, users[who])).status, 404);
   }
   assert.deepEqual(await storedSecrets(), SECRETS);
 });
@@ -80,12 +79,12 @@ test('a deleted message, its edits, its file, a streamed answer and an expired o
 test('deleting frees the share, but uploading and deleting cannot take the whole quota', async () => {
   let count = 0;
   for (let response; count < 10; count++) {
-    response = await post(node, 'held', Buffer.alloc(90 << 10), { headers: people.bob });
+    response = await post(team.node, 'held', Buffer.alloc(90 << 10), { headers: users.bob });
     if (response.status !== 200) break;
     await remove('bob', 'held', await say('bob', 'held', 'big', { fileIds: [response.json.fileId] }));
   }
   assert.ok(count >= 1 && count <= 3, `${count}`);
-  await upload(node, 'free', Buffer.alloc(90 << 10), { headers: people.root });
+  await upload(team.node, 'free', Buffer.alloc(90 << 10), { headers: users.root });
 });
 
 test('a restore keeps the hold, and gives a pending policy its delay again', async () => {

@@ -1,44 +1,38 @@
 // The hooks of a member in a public channel that they have created. Every call goes to a follower.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { after, test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { HookReceiver } from '../lib/hook_receiver.mjs';
 import { exchange } from '../lib/http.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
 const ROLES = `    person: {channels: {"*": [read, send, create]}}
     keeper: {channels: {"*": [read, send, create, manage]}}
 `;
 
-let team;
-let receiver;
-let follower;
 let ann;
 let bob;
 let keeper;
 let count = 0;
 
-before(async () => {
-  receiver = await HookReceiver.start();
-  team = await Team.create({ auth: ROLES, extra: `webhooks: {allowed_hosts: ["${receiver.host}"]}` });
-  await team.start();
-  [follower] = team.cluster.followersOf(team.cluster.knownLeader);
-  [ann, bob, keeper] = [
-    await team.join('ann', ['person']),
-    await team.join('bob', ['person']),
-    await team.join('keeper', ['keeper']),
-  ];
-});
-after(async () => {
-  await team?.destroy();
-  receiver?.close();
-});
+const receiver = await HookReceiver.start();
+const { team, call } = sharedTeam(
+  { auth: ROLES, extra: `webhooks: {allowed_hosts: ["${receiver.host}"]}`, route: { to: 'follower', isSteady: true } },
+  async () => {
+    [ann, bob, keeper] = [
+      await team.join('ann', ['person']),
+      await team.join('bob', ['person']),
+      await team.join('keeper', ['keeper']),
+    ];
+  },
+);
+after(() => receiver.close());
 
-const call = (caller, method, request) => team.grpc(follower, caller, method, request, { isSteady: true });
 const outcome = (caller, method, request) => outcomeOf(call(caller, method, request));
-const post = async ({ path }) => (await exchange(follower, path, { method: 'POST', body: 'hi' })).status;
+const post = async ({ path }) => (await exchange(team.follower, path, { method: 'POST', body: 'hi' })).status;
 const addIncoming = (caller, channelId) => call(caller, 'CreateIncomingHook', { channelId, name: 'in' });
 const addOutgoing = (caller, channelId, url = `${receiver.origin}/${channelId}`) =>
   call(caller, 'CreateOutgoingHook', { channelId, name: 'out', url });

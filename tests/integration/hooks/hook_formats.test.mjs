@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { plainText } from '../../../web/markup/excerpt.js';
-import { Team } from '../lib/accounts.mjs';
 import { ROOT } from '../lib/cluster.mjs';
 import { textOf } from '../lib/conversations.mjs';
 import { exchange } from '../lib/http.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { randomPost } from './hook_posts.mjs';
 
 const URL = 'https://git.example.com/acme/shop';
@@ -15,26 +15,20 @@ const SHOP = `**[acme/shop](${URL})**:`;
 const ZEROS = '0'.repeat(40);
 const sample = (name) => JSON.parse(readFileSync(join(ROOT, 'tests/fuzz/corpus/hook_post', name)));
 
-let team;
-let node;
 let keeper;
 let ann;
 let path;
 let sequence = '0';
 
-before(async () => {
-  team = await Team.create({ size: 1, auth: '    keeper: {channels: {"*": [read, send, manage]}}\n' });
-  await team.start();
-  [node] = team.cluster.nodes;
+const { team } = sharedTeam({ size: 1, auth: '    keeper: {channels: {"*": [read, send, manage]}}\n' }, async () => {
   [keeper, ann] = [await team.join('keeper', ['keeper']), await team.join('ann')];
   await team.join('bob');
   await team.call(ann, 'JoinChannel', { channelId: 'a' });
   ({ path } = await team.call(keeper, 'CreateIncomingHook', { channelId: 'a', name: 'ci' }));
 });
-after(() => team?.destroy());
 
 const post = (body, suffix = '') =>
-  exchange(node, path + suffix, { method: 'POST', body: typeof body === 'string' ? body : JSON.stringify(body) });
+  exchange(team.node, path + suffix, { method: 'POST', body: typeof body === 'string' ? body : JSON.stringify(body) });
 
 async function readNew() {
   const { messages } = await team.call(keeper, 'ReadHistory', { channelId: 'a', afterSequence: sequence });

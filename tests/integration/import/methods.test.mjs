@@ -1,29 +1,25 @@
 // The methods of raftogram.v1.Import, called on a follower, and what their messages do not trigger.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { after, test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { download, grpcUpload } from '../lib/files.mjs';
 import { HookReceiver } from '../lib/hook_receiver.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
 import { PushService } from '../lib/push_service.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const ROLES = `    person: {channels: {"*": [read, send, create, manage, moderate]}, conversations: [create]}
     importer: {cluster: [users]}
 `;
 const THEN = Date.UTC(2019, 4, 6);
 
-let team;
-let follower;
 let importer;
 let ann;
 let bob;
-let receiver;
-let pushService;
 
-const call = (...args) => team.call(...args);
-const run = (method, request) => team.grpc(follower, importer, method, request);
+const run = (method, request) => team.grpc(team.follower, importer, method, request);
 const line = (sourceKey, offset, more = {}) => ({
   sourceKey,
   authorId: 'ann',
@@ -49,28 +45,33 @@ const send = (channelId, text, more = {}) =>
 const channelOf = async (prefix) => (await call(bob, 'ListChannels', { prefix })).channels[0];
 const userOf = async (userId) => (await call(team.root, 'GetUsers', { userIds: [userId] })).users[0];
 const uploadTo = async (channelId, text, caller = importer) =>
-  (await grpcUpload(team.client(follower), { channelId, name: 'f.txt', isImport: true }, Buffer.from(text), caller))
-    .fileId;
+  (
+    await grpcUpload(
+      team.client(team.follower),
+      { channelId, name: 'f.txt', isImport: true },
+      Buffer.from(text),
+      caller,
+    )
+  ).fileId;
 
-before(async () => {
-  [receiver, pushService] = await Promise.all([HookReceiver.start(), PushService.start()]);
-  team = await Team.create({
+const [receiver, pushService] = await Promise.all([HookReceiver.start(), PushService.start()]);
+after(() => {
+  receiver.close();
+  pushService.close();
+});
+const { team, call } = sharedTeam(
+  {
     auth: ROLES,
     extra: (node) => `files: {quota: 64KiB}\nsearch: {enabled: true}\naudit: {file: ${node.dataDir}.audit}
 limits: {max_payload_bytes: 1024}\nwebhooks: {allowed_hosts: ["${receiver.host}"]}
 push: ${JSON.stringify(pushService.settings({ delay: '100ms' }))}`,
-  });
-  await team.start();
-  importer = await team.join('mover', ['importer']);
-  ann = await team.join('ann', ['person']);
-  bob = await team.join('bob', ['person']);
-  [follower] = team.cluster.followersOf(await team.cluster.leader());
-});
-after(async () => {
-  receiver.close();
-  pushService.close();
-  await team.destroy();
-});
+  },
+  async () => {
+    importer = await team.join('mover', ['importer']);
+    ann = await team.join('ann', ['person']);
+    bob = await team.join('bob', ['person']);
+  },
+);
 
 test('a person gets an account without a password, which an invite claims', async () => {
   const request = {
@@ -145,7 +146,7 @@ test('history keeps its times and threads, and is news to nobody', async () => {
     ],
   );
   assert.deepEqual(stored[2].mentioned, { userIds: ['bob'], isEveryone: true, isHere: false, groupIds: [] });
-  assert.equal((await team.ws(follower, bob, 'ReadHistory', { channelId })).messages[0].isImported, true);
+  assert.equal((await team.ws(team.follower, bob, 'ReadHistory', { channelId })).messages[0].isImported, true);
   assert.equal((await call(bob, 'ListPins', { channelId })).pins[0].text, 'root');
   const [thread] = (await call(bob, 'GetThreads', { channelId, rootSequences: [1] })).threads;
   assert.deepEqual([thread.replyCount, thread.unread, thread.isFollowed], ['2', '0', true]);
@@ -176,7 +177,7 @@ test('history keeps its times and threads, and is news to nobody', async () => {
   await until('the push', () => device.pushes.some(({ json }) => json.sequence === '6'));
   assert.equal(device.pushes.length, 1);
   await until('the audit line', () =>
-    /"ImportMessages".*"quiet"/.test(readFileSync(`${follower.dataDir}.audit`, 'utf8')),
+    /"ImportMessages".*"quiet"/.test(readFileSync(`${team.follower.dataDir}.audit`, 'utf8')),
   );
 });
 
@@ -295,13 +296,13 @@ test("files become their author's, within the quota, and an erasure takes them f
     outcomes(await bring(channelId, withFile(fileId), withFile(spare), line('n', 1, { fileIds: [spare] }))),
     ['STORED', 'EXISTS', 'FILE_NOT_FOUND'],
   );
-  assert.equal(`${(await download(follower, fileId, bob)).bytes}`, 'minutes');
-  assert.equal((await download(follower, fileId, importer)).status, 404);
+  assert.equal(`${(await download(team.follower, fileId, bob)).bytes}`, 'minutes');
+  assert.equal((await download(team.follower, fileId, importer)).status, 404);
   assert.equal((await call(team.root, 'ListFileUsage')).users.find(({ userId }) => userId === 'eve').bytes, '7');
 
   await call(team.root, 'EraseUser', { userId: 'eve', eraseMessages: true });
   await until('the erasure', async () => !(await userOf('eve')).isErasing);
-  assert.equal((await download(follower, fileId, bob)).status, 404);
+  assert.equal((await download(team.follower, fileId, bob)).status, 404);
   assert.deepEqual(await run('ImportUser', { sourceKey: 'eve', userId: 'eve', displayName: 'Eve' }), {
     userId: 'eve',
     created: false,
@@ -315,10 +316,10 @@ test("files become their author's, within the quota, and an erasure takes them f
 
 test('the nodes agree, and know what they have after a compaction and a restart', async () => {
   await call(team.root, 'Compact');
-  await team.cluster.stopNode(follower.index);
-  team.cluster.startNode(follower.index);
-  await team.cluster.ready(follower);
-  const { exists } = await team.connect(follower, importer, 'FindImported', {
+  await team.cluster.stopNode(team.follower.index);
+  team.cluster.startNode(team.follower.index);
+  await team.cluster.ready(team.follower);
+  const { exists } = await team.connect(team.follower, importer, 'FindImported', {
     channelId: 'quiet',
     sourceKeys: ['root', 'none'],
   });

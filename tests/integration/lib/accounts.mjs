@@ -48,19 +48,25 @@ export const callOn = (ws, method, request) =>
   ws.call(method, request, { patience: 0 }).catch((error) => Promise.reject(Refusal.ofJsonRpc(error)));
 
 export class Team {
+  // The header of `root`, and of everybody who came through join() or addBot(), by user id.
+  users = {};
+  clients = new Map();
+
+  static create(options) {
+    return new Team().configure(options);
+  }
+
   // options: those of Cluster, `auth`, more lines for that section, and `accounts`, more keys of auth.accounts, each
   // after a comma. The cluster is not started.
-  static async create({ extra = '', auth = '', accounts = '', ...options } = {}) {
-    const team = new Team();
+  async configure({ extra = '', auth = '', accounts = '', ...options } = {}) {
     const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
-    team.issuer = new Issuer(dir);
-    team.operator = bearer(team.issuer.token('operator', ['admin']));
-    team.setupFile = saveSecret(dir, 'setup-code', `${SETUP_CODE}\n`);
-    team.clients = new Map();
+    this.issuer = new Issuer(dir);
+    this.operator = bearer(this.issuer.token('operator', ['admin']));
+    this.setupFile = saveSecret(dir, 'setup-code', `${SETUP_CODE}\n`);
     const section = `auth:
   mode: required
-  accounts: {enabled: true, setup_code_file: ${team.setupFile}${accounts}}
-  jwt: {keys_dir: ${team.issuer.dir}}
+  accounts: {enabled: true, setup_code_file: ${this.setupFile}${accounts}}
+  jwt: {keys_dir: ${this.issuer.dir}}
   users_file: ${writeUsers(dir)}
   roles:
     member: {channels: {"*": [read, send]}}
@@ -68,8 +74,8 @@ export class Team {
     admin: {channels: {"*": [read, send, create, moderate]}, cluster: [status, operate, backup, users]}
 ${auth}`;
     const extraOf = (node) => `${section}\n${typeof extra === 'function' ? extra(node, dir) : extra}`;
-    team.cluster = await Cluster.create({ ...options, dir, metadata: team.operator, extra: extraOf });
-    return team;
+    this.cluster = await Cluster.create({ ...options, dir, metadata: this.operator, extra: extraOf });
+    return this;
   }
 
   // Starts the nodes, and creates the channel `a` and the admin `root`.
@@ -81,12 +87,13 @@ ${auth}`;
     this.root = bearer(
       (await this.call({}, 'Register', { code: SETUP_CODE, userId: 'root', password: PASSWORD })).token,
     );
+    this.users.root = this.root;
     return this;
   }
 
   async destroy() {
     for (const client of this.clients.values()) client.close();
-    await this.cluster.destroy();
+    await this.cluster?.destroy();
   }
 
   // A gRPC client without a credential, which does not retry.
@@ -152,7 +159,14 @@ ${auth}`;
       password: PASSWORD,
     });
     assert.match(token, /^rgt_[\w-]{43}$/);
-    return bearer(token);
+    return (this.users[userId] = bearer(token));
+  }
+
+  // Creates a bot. Resolves to the header of its API token.
+  async addBot(userId, roles = ['member']) {
+    await this.call(this.root, 'CreateBot', { userId, roles });
+    const { token } = await this.call(this.root, 'CreateToken', { userId, name: 'test' });
+    return (this.users[userId] = bearer(token));
   }
 
   async login(userId, password = PASSWORD) {

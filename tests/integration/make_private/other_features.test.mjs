@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { BUILD, ROOT, runDaemon, until } from '../lib/cluster.mjs';
@@ -11,22 +11,21 @@ import { base64, openStream, textOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { download, upload } from '../lib/files.mjs';
 import { saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const ROLES = `    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create], cluster: [users]}
     warden: {channels: {"*": [read, create, manage]}, conversations: [manage]}`;
 const MOVED = 'NOT_FOUND CHANNEL_MOVED';
 const ABSENT = 'NOT_FOUND CHANNEL_NOT_FOUND';
 
-let team, node, ann, bob;
+let ann, bob;
 
-before(async () => {
-  team = await (
-    await Team.create({ size: 1, auth: ROLES, extra: 'files: {quota: 16MiB}\nsearch: {enabled: true}' })
-  ).start();
-  [node] = team.cluster.nodes;
-  [ann, bob] = await Promise.all([team.join('ann', ['keeper']), team.join('bob')]);
-});
-after(() => team.destroy());
+const { team } = sharedTeam(
+  { size: 1, auth: ROLES, extra: 'files: {quota: 16MiB}\nsearch: {enabled: true}' },
+  async () => {
+    [ann, bob] = await Promise.all([team.join('ann', ['keeper']), team.join('bob')]);
+  },
+);
 
 const create = (channelId) => team.call(ann, 'CreateChannel', { channelId });
 const say = (who, channelId, text, more) =>
@@ -44,7 +43,7 @@ test('a guest keeps the channel only as a member', async (t) => {
   await team.call(ann, 'AddChannelMembers', { channelId: 'joined', userIds: ['gil'] });
   await say(gus, 'visited', 'before');
   const open = (method, request) =>
-    Promise.all([gil, gus].map((who) => openStream(team, 'grpc', node, who, method, request)));
+    Promise.all([gil, gus].map((who) => openStream(team, 'grpc', team.node, who, method, request)));
   const [subscriptions, watchers] = await Promise.all([
     open('Subscribe', { channelId: 'visited' }),
     open('WatchChannels', {}),
@@ -101,7 +100,7 @@ test('the policy, the retention and the archived state carry over', async () => 
 
 test('the trash hides both ids, and a restore brings back the messages, files and inbox items from before the move', async () => {
   await create('tidied');
-  const { fileId } = await upload(node, 'tidied', 'contents', { headers: ann });
+  const { fileId } = await upload(team.node, 'tidied', 'contents', { headers: ann });
   await say(ann, 'tidied', '@bob look', { fileIds: [fileId] });
   await team.call(ann, 'TrashChannel', { channelId: 'tidied' });
   assert.equal(await outcomeOf(hide('tidied')), ABSENT);
@@ -109,7 +108,7 @@ test('the trash hides both ids, and a restore brings back the messages, files an
   const { channelId } = await hide('tidied');
   const look = async () => [
     await outcomeOf(history(bob, 'tidied')),
-    (await download(node, fileId, bob)).status,
+    (await download(team.node, fileId, bob)).status,
     (await team.call(bob, 'ListInbox')).items.filter((item) => item.channelId === channelId).length,
   ];
 
@@ -144,7 +143,7 @@ test('an import is told that its channel was made private, and writes to neither
 test('an erasure removes what somebody who was left out has written there', async () => {
   const eve = await team.join('eve');
   await create('erased');
-  const { fileId } = await upload(node, 'erased', 'contents', { headers: eve });
+  const { fileId } = await upload(team.node, 'erased', 'contents', { headers: eve });
   await say(eve, 'erased', '@bob mine', { fileIds: [fileId] });
   await say(bob, 'erased', 'kept');
   const { channelId } = await hide('erased');
@@ -157,7 +156,7 @@ test('an erasure removes what somebody who was left out has written there', asyn
     (await history(bob, channelId)).filter((text) => text !== ''),
     ['kept'],
   );
-  assert.equal((await download(node, fileId, bob)).status, 404);
+  assert.equal((await download(team.node, fileId, bob)).status, 404);
 });
 
 test('more than 1000 others who have joined are an error, and 1000 all become members', async () => {
@@ -196,7 +195,7 @@ test('a new cluster keeps everybody who has joined, with or without an account',
 
 test('raftogramctl prints the new id, and on a terminal says that there is no way back and asks', async () => {
   const token = saveSecret(team.cluster.dir, 'ann.token', ann.authorization.replace('Bearer ', ''));
-  const command = ['-addr', node.grpc, '-token-file', token, 'channel', 'private'];
+  const command = ['-addr', team.node.grpc, '-token-file', token, 'channel', 'private'];
   const type = async (reply, ...args) =>
     JSON.parse(
       (
@@ -230,7 +229,7 @@ test('a holder of manage creates a former id again once its channel is deleted, 
   /** @type {(method: string, request?: object) => Promise<any>} */
   const byWarden = (method, request = { channelId }) => team.call(wes, method, request);
   await create(channelId);
-  const { fileId } = await upload(node, channelId, 'secret', { headers: ann });
+  const { fileId } = await upload(team.node, channelId, 'secret', { headers: ann });
   await say(ann, channelId, 'walrus @bob', { fileIds: [fileId], clientMessageId: 'once' });
   await team.call(ann, 'CreateIncomingHook', { channelId, name: 'old' });
   const { channelId: id } = await hide(channelId);
@@ -256,7 +255,7 @@ test('a holder of manage creates a former id again once its channel is deleted, 
     await outcomeOf(byWarden('ReadHistory', { channelId, afterSequence: 1 })),
     'OUT_OF_RANGE CURSOR_TRIMMED',
   );
-  assert.equal((await download(node, fileId, bob)).status, 404);
+  assert.equal((await download(team.node, fileId, bob)).status, 404);
   assert.deepEqual((await byWarden('ListHooks')).hooks, []);
   assert.deepEqual(
     (await byWarden('ListChannelMembers')).members.map(({ userId }) => userId),
@@ -284,10 +283,10 @@ test('former ids, reused or not, survive a salvage and a restore', async () => {
   await cluster.stopNode(0);
   cluster.closeClients();
   const backup = join(cluster.dir, 'salvaged');
-  assert.equal((await runDaemon(['-config', node.configPath, '-salvage', backup, '-skip-damaged'])).code, 0);
+  assert.equal((await runDaemon(['-config', team.node.configPath, '-salvage', backup, '-skip-damaged'])).code, 0);
   await ctl(['backup', 'verify', backup]);
-  rmSync(node.dataDir, { recursive: true });
-  assert.equal((await runDaemon(['-config', node.configPath, '-restore', backup])).code, 0);
+  rmSync(team.node.dataDir, { recursive: true });
+  assert.equal((await runDaemon(['-config', team.node.configPath, '-restore', backup])).code, 0);
   cluster.startAll();
   await cluster.ready(await cluster.leader());
 

@@ -1,39 +1,36 @@
 // Agents as real models are: they fill every argument, name emoji and reuse ids. And they see what a person sees.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { upload } from '../lib/files.mjs';
 import { blackPng, png, sizeOf } from '../lib/images.mjs';
 import { callTool, request, untilWaiting } from '../lib/mcp.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
-let team;
-let node;
 let ann;
 let bot;
 let tools;
 let channelCount = 0;
 
-before(async () => {
-  team = await (
-    await Team.create({
-      size: 1,
-      auth: '    person: {channels: {"*": [read, send]}, conversations: [create]}\n    sender: {channels: {"*": [send]}}',
-      extra: 'mcp: {enabled: true}\nsearch: {enabled: true}\nfiles: {quota: 32MiB}',
-    })
-  ).start();
-  [node] = team.cluster.nodes;
-  ann = await team.join('ann', ['person']);
-  await team.call(ann, 'SetProfile', { displayName: 'Ann Lee' });
-  await team.call(team.root, 'CreateBot', { userId: 'helper', displayName: 'Helper', roles: ['person'] });
-  bot = bearer((await team.call(team.root, 'CreateToken', { name: 'mcp', userId: 'helper' })).token);
-  ({ tools } = (await request(node, bot, 'tools/list')).json.result);
-});
-after(() => team?.destroy());
+const { team } = sharedTeam(
+  {
+    size: 1,
+    auth: '    person: {channels: {"*": [read, send]}, conversations: [create]}\n    sender: {channels: {"*": [send]}}',
+    extra: 'mcp: {enabled: true}\nsearch: {enabled: true}\nfiles: {quota: 32MiB}',
+  },
+  async () => {
+    ann = await team.join('ann', ['person']);
+    await team.call(ann, 'SetProfile', { displayName: 'Ann Lee' });
+    await team.call(team.root, 'CreateBot', { userId: 'helper', displayName: 'Helper', roles: ['person'] });
+    bot = bearer((await team.call(team.root, 'CreateToken', { name: 'mcp', userId: 'helper' })).token);
+    ({ tools } = (await request(team.node, bot, 'tools/list')).json.result);
+  },
+);
 
-const tool = (name, args) => callTool(node, bot, name, args);
+const tool = (name, args) => callTool(team.node, bot, name, args);
 const say = async (channelId, text, more, headers = ann) =>
   Number((await team.call(headers, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence);
 const textsOf = ({ messages }) => messages.map(({ text }) => text);
@@ -45,7 +42,7 @@ async function newChannel() {
 }
 
 async function attach(channelId, body, name = 'file', text = '') {
-  const { fileId } = await upload(node, channelId, Buffer.from(body), { name, headers: ann });
+  const { fileId } = await upload(team.node, channelId, Buffer.from(body), { name, headers: ann });
   await say(channelId, text, { fileIds: [fileId] });
   return fileId;
 }
@@ -109,9 +106,9 @@ test('with zeros a wait waits and a read pages back, but a zero alone keeps its 
   }
   const waiter = await team.join('waiter');
   const pending = [{ channelId }, {}].map((args) =>
-    callTool(node, waiter, 'wait_for_messages', { ...fillingsOf('wait_for_messages')[0], ...args }),
+    callTool(team.node, waiter, 'wait_for_messages', { ...fillingsOf('wait_for_messages')[0], ...args }),
   );
-  await untilWaiting(node, team.operator, 2);
+  await untilWaiting(team.node, team.operator, 2);
   // Nothing shows when a wait has found the channel's end.
   let isOver = false;
   const results = Promise.all(pending).finally(() => {
@@ -166,7 +163,7 @@ test('waits with zeros miss nothing in a channel that was empty', async (t) => {
 
 test('a caller without an account finds people, though not who is online', async () => {
   const { people, lacksDetails } = await callTool(
-    node,
+    team.node,
     bearer(team.issuer.token('script', ['person'])),
     'find_people',
     { query: 'ann' },
@@ -214,8 +211,8 @@ test('another message under a used clientMessageId is not sent, and the result s
     });
   }
   const sender = bearer(team.issuer.token('sender', ['sender']));
-  await callTool(node, sender, 'send_message', first);
-  const unread = await callTool(node, sender, 'send_message', { ...first, text: 'second' });
+  await callTool(team.node, sender, 'send_message', first);
+  const unread = await callTool(team.node, sender, 'send_message', { ...first, text: 'second' });
   await say(channelId, '', { kind: 'DELETE', targetSequence: 1 }, bot);
   for (const { hint } of [unread, await tool('send_message', { ...first, text: 'second' })])
     assert.match(hint, /^Not sent/);
@@ -338,7 +335,7 @@ test('unread conversations are listed with their people, and a read can begin at
   const reader = await team.join('reader', ['person']);
   const { channelId } = (await team.call(ann, 'OpenDirect', { userIds: ['reader'] })).channel;
   await say(channelId, '@reader hello');
-  const { channels, names } = await callTool(node, reader, 'list_unread', { joinedOnly: true });
+  const { channels, names } = await callTool(team.node, reader, 'list_unread', { joinedOnly: true });
   assert.deepEqual(
     [channels.map((one) => [one.channelId, one.unread, one.mentions, one.memberIds]), names.ann],
     [[[channelId, 1, 1, ['ann', 'reader']]], 'Ann Lee'],
@@ -432,7 +429,7 @@ test('an attached text comes in parts, an image as an image, and only to those w
     'image/webp': image('RIFF....WEBP', 50),
   })) {
     const { result } = (
-      await request(node, bot, 'tools/call', {
+      await request(team.node, bot, 'tools/call', {
         name: 'read_file',
         arguments: { fileId: await attach(channelId, bytes) },
       })
@@ -446,7 +443,7 @@ test('an attached text comes in parts, an image as an image, and only to those w
   assert.equal((await read(image('GIF89a', 3.5 * 2 ** 20 + 1))).isTooLarge, true);
   const hidden = (await team.call(ann, 'CreatePrivateChannel', { name: 'hidden' })).channel.channelId;
   const fileId = await attach(hidden, 'secret');
-  assert.equal((await callTool(node, ann, 'read_file', { fileId })).text, 'secret');
+  assert.equal((await callTool(team.node, ann, 'read_file', { fileId })).text, 'secret');
   assert.equal(await outcomeOf(tool('read_file', { fileId })), 'NOT_FOUND FILE_NOT_FOUND');
 });
 
@@ -454,7 +451,7 @@ test('an image that a model would refuse comes as a preview, or not at all', asy
   const channelId = await newChannel();
   const read = async (bytes) => {
     const args = { name: 'read_file', arguments: { fileId: await attach(channelId, bytes) } };
-    const [about, block] = (await request(node, bot, 'tools/call', args)).json.result.content;
+    const [about, block] = (await request(team.node, bot, 'tools/call', args)).json.result.content;
     return { ...JSON.parse(about.text), image: block && Buffer.from(block.data, 'base64') };
   };
   for (const [bytes, size] of [

@@ -2,12 +2,13 @@
 // Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
-import { after, before, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { exchange } from '../lib/http.mjs';
 import { MODERN, callTool, metaOf, metricOf, post, request, untilWaiting } from '../lib/mcp.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const READING = [
   'list_channels',
@@ -24,7 +25,6 @@ const READING = [
   'list_members',
 ];
 
-let team;
 let node;
 let other;
 let plain; // has no mcp.enabled
@@ -32,21 +32,20 @@ let ann;
 let bot;
 let channelCount = 0;
 
-before(async () => {
-  team = await (
-    await Team.create({
-      auth: '    person: {channels: {"*": [read, send]}, conversations: [create]}\n    keeper: {channels: {"*": [manage, moderate]}}',
-      extra: ({ index }) =>
-        `mcp: {enabled: ${index < 2}}\nsearch: {enabled: ${index === 0}}\nlimits: {max_payload_bytes: 128KiB, memory: 64MiB}`,
-    })
-  ).start();
-  [node, other, plain] = team.cluster.nodes;
-  ann = await team.join('ann', ['person']);
-  await team.call(ann, 'SetProfile', { displayName: 'Ann Lee' });
-  await team.call(team.root, 'CreateBot', { userId: 'helper', displayName: 'Helper', roles: ['person'] });
-  bot = bearer((await team.call(team.root, 'CreateToken', { name: 'mcp', userId: 'helper' })).token);
-});
-after(() => team?.destroy());
+const { team } = sharedTeam(
+  {
+    auth: '    person: {channels: {"*": [read, send]}, conversations: [create]}\n    keeper: {channels: {"*": [manage, moderate]}}',
+    extra: ({ index }) =>
+      `mcp: {enabled: ${index < 2}}\nsearch: {enabled: ${index === 0}}\nlimits: {max_payload_bytes: 128KiB, memory: 64MiB}`,
+  },
+  async () => {
+    [node, other, plain] = team.cluster.nodes;
+    ann = await team.join('ann', ['person']);
+    await team.call(ann, 'SetProfile', { displayName: 'Ann Lee' });
+    await team.call(team.root, 'CreateBot', { userId: 'helper', displayName: 'Helper', roles: ['person'] });
+    bot = bearer((await team.call(team.root, 'CreateToken', { name: 'mcp', userId: 'helper' })).token);
+  },
+);
 
 const tool = (name, args, at = node) => callTool(at, bot, name, args);
 const say = async (channelId, text, more) =>

@@ -3,43 +3,39 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
-import { after, before, test } from 'node:test';
-import { Team, bearer } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer } from '../lib/accounts.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { base64, textOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { ALL_CAPS, IrcClient } from '../lib/irc.mjs';
 import { callTool } from '../lib/mcp.mjs';
 import { errorDetails, grpc } from '../lib/messenger.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { callSlack, tsOf } from '../lib/slack.mjs';
 
-/** @type {any} */
-let team;
-/** @type {any} */
-let node;
 /** @type {Record<string, string>} */
 const tokens = {};
 
-before(async () => {
-  team = await Team.create({
+const { team } = sharedTeam(
+  {
     size: 1,
     irc: true,
     auth: '    keeper: {channels: {"*": [read, send, create, manage, moderate]}, conversations: [create]}\n',
     extra: 'slack: {enabled: true}\nmcp: {enabled: true}\nsearch: {enabled: true}',
-  });
-  await team.start();
-  [node] = team.cluster.nodes;
-  for (const [userId, role] of [
-    ['ann', 'member'],
-    ['bo', 'member'],
-    ['kay', 'keeper'],
-  ]) {
-    await team.call(team.root, 'CreateBot', { userId, roles: [role] });
-    tokens[userId] = (await team.call(team.root, 'CreateToken', { userId, name: 'test' })).token;
-  }
-  await team.call(team.root, 'SetCommands', { botId: 'bo' });
-});
-after(() => team?.destroy());
+  },
+  async () => {
+    for (const [userId, role] of [
+      ['ann', 'member'],
+      ['bo', 'member'],
+      ['kay', 'keeper'],
+    ]) {
+      await team.call(team.root, 'CreateBot', { userId, roles: [role] });
+      tokens[userId] = (await team.call(team.root, 'CreateToken', { userId, name: 'test' })).token;
+    }
+    await team.call(team.root, 'SetCommands', { botId: 'bo' });
+  },
+);
 
 /** @type {(user: string, method: string, request: object) => Promise<any>} */
 const call = (user, method, request) => team.call(bearer(tokens[user]), method, request);
@@ -68,7 +64,7 @@ async function publish(client, headers, messages) {
 
 /** Returns all that IRC replays of a channel. @type {(channelId: string) => Promise<string>} */
 async function replayInIrc(channelId) {
-  const client = new IrcClient(node.irc);
+  const client = new IrcClient(team.node.irc);
   try {
     await client.register('x', { caps: ALL_CAPS, pass: tokens.bo });
     await client.join(`#${channelId}`);
@@ -85,11 +81,11 @@ test('every protocol can send it, alone and in a batch', async () => {
     await call('kay', 'CreateChannel', { channelId });
     await say('ann', channelId, 'one');
     await say('ann', channelId, 'two', EDIT);
-    await team[protocol](node, headers, 'SendMessage', { channelId, payload: base64('three'), ...REWRITE });
+    await team[protocol](team.node, headers, 'SendMessage', { channelId, payload: base64('three'), ...REWRITE });
     assert.deepEqual(shown(await history(channelId)), ['*three', '()', 'three']);
     const messages = ['four', 'five'].map((text) => ({ channelId, payload: base64(text), ...REWRITE }));
-    await team[protocol](node, headers, 'SendMessages', { messages });
-    const stored = (await team[protocol](node, headers, 'ReadHistory', { channelId })).messages;
+    await team[protocol](team.node, headers, 'SendMessages', { messages });
+    const stored = (await team[protocol](team.node, headers, 'ReadHistory', { channelId })).messages;
     assert.deepEqual(shown(stored), ['*five', '()', '()', '()', 'five']);
   }
 });
@@ -101,7 +97,7 @@ test('Publish can send it', async () => {
     { channelId, payload: base64('one') },
     { channelId, payload: base64('two'), ...REWRITE },
   ];
-  await publish(team.client(node), bearer(tokens.ann), messages);
+  await publish(team.client(team.node), bearer(tokens.ann), messages);
   assert.deepEqual(shown(await history(channelId)), ['*two', 'two']);
 });
 
@@ -142,14 +138,14 @@ test('no read has an earlier text, also after a crash', async () => {
     inbox: () => call('bo', 'ListInbox', {}),
     search: () => call('bo', 'SearchMessages', { query: 'harmless' }),
     irc: () => replayInIrc(channelId),
-    mcp: () => callTool(node, bearer(tokens.bo), 'read_messages', { channelId }),
-    slack: () => callSlack(node, tokens.bo, 'conversations.history', { channel: `#${channelId}` }),
-    replies: () => callSlack(node, tokens.bo, 'conversations.replies', { channel: `#${channelId}`, ts }),
+    mcp: () => callTool(team.node, bearer(tokens.bo), 'read_messages', { channelId }),
+    slack: () => callSlack(team.node, tokens.bo, 'conversations.history', { channel: `#${channelId}` }),
+    replies: () => callSlack(team.node, tokens.bo, 'conversations.replies', { channel: `#${channelId}`, ts }),
   };
   for (const crashes of [false, true]) {
     if (crashes) {
-      await team.cluster.stopNode(node.index, 'SIGKILL');
-      team.cluster.startNode(node.index);
+      await team.cluster.stopNode(team.node.index, 'SIGKILL');
+      team.cluster.startNode(team.node.index);
       await team.cluster.leader();
       await until('the index', async () => !(await reads.search()).isPartial);
     }
@@ -165,7 +161,7 @@ test('no read has an earlier text, also after a crash', async () => {
 test("a removed member's stalled subscription gets no text from after the removal", async () => {
   const { channelId } = (await call('kay', 'CreatePrivateChannel', { name: 'Stalled', memberIds: ['bo'] })).channel;
   const stream = team
-    .client(node)
+    .client(team.node)
     .messenger.Subscribe({ channelId }, grpc.Metadata.fromHttp2Headers(bearer(tokens.bo)));
   await say('kay', channelId, 'first');
   await once(stream, 'readable', { signal: AbortSignal.timeout(20_000) });
@@ -204,7 +200,7 @@ test('a thread whose root is gone is read and continued on every protocol', asyn
   const thread = { channel: `#${channelId}`, ts: await slackTs(channelId, root) };
   await call('kay', 'PurgeChannel', { channelId, upToSequence: 1 });
   assert.equal((await history(channelId)).length, 1);
-  const irc = new IrcClient(node.irc);
+  const irc = new IrcClient(team.node.irc);
   t.after(() => irc.close());
   await irc.register('x', { caps: ALL_CAPS, pass: tokens.ann });
   await irc.join(`#${channelId}`);
@@ -212,13 +208,13 @@ test('a thread whose root is gone is read and continued on every protocol', asyn
   await say('bo', channelId, 'api', { targetSequence: 1, inThread: true });
   const { tags } = await irc.seen(/\[thread 1\] api/);
   await irc.ask(`@+draft/reply=${tags.msgid} PRIVMSG #${channelId} :irc`);
-  await callTool(node, bearer(tokens.bo), 'send_message', {
+  await callTool(team.node, bearer(tokens.bo), 'send_message', {
     channelId,
     text: 'mcp',
     targetSequence: 1,
     inThread: true,
   });
-  const posted = await callSlack(node, tokens.bo, 'chat.postMessage', {
+  const posted = await callSlack(team.node, tokens.bo, 'chat.postMessage', {
     channel: thread.channel,
     thread_ts: thread.ts,
     text: 'slack',
@@ -227,12 +223,12 @@ test('a thread whose root is gone is read and continued on every protocol', asyn
 
   const texts = ['first', 'api', 'irc', 'mcp', 'slack'];
   assert.deepEqual(shown((await call('bo', 'ReadThread', { channelId, rootSequence: 1 })).messages), texts);
-  const inMcp = await callTool(node, bearer(tokens.bo), 'read_thread', { channelId, rootSequence: 1 });
+  const inMcp = await callTool(team.node, bearer(tokens.bo), 'read_thread', { channelId, rootSequence: 1 });
   assert.deepEqual(
     inMcp.messages.map((/** @type {any} */ { text }) => text),
     texts,
   );
-  const inSlack = await callSlack(node, tokens.bo, 'conversations.replies', thread);
+  const inSlack = await callSlack(team.node, tokens.bo, 'conversations.replies', thread);
   assert.deepEqual(inSlack.messages.map((/** @type {any} */ { text }) => text).slice(-texts.length), texts);
   await assert.rejects(say('bo', channelId, 'a quote', { targetSequence: 1 }), /TARGET_NOT_FOUND/);
 });

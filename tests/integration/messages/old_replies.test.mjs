@@ -1,18 +1,14 @@
 // ReadReplies for old messages. A call reads at most 16 MiB, so the number of calls shows what the node reads.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { test } from 'node:test';
 import { base64 } from '../lib/conversations.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const FILLER = base64('x'.repeat(4000));
 const FILLER_COUNT = 10_000; // 40 MB
 const BATCH = 200;
-let team;
 
-before(async () => {
-  team = await (await Team.create({ size: 1 })).start();
-});
-after(() => team.destroy());
+const { team } = sharedTeam({ size: 1 });
 
 const call = (method, request) => team.call(team.root, method, request);
 const say = async (channelId, more) => Number((await call('SendMessage', { channelId, text: 'x', ...more })).sequence);

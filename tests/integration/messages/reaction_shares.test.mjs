@@ -1,7 +1,8 @@
 // No caller can take all the reactions of a message (docs/reference/limits.md).
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { describe, test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const OPEN = 2000;
 const SHARE = 20;
@@ -11,23 +12,19 @@ const FULL = 'FAILED_PRECONDITION TOO_MANY_REACTIONS';
 const range = (count, make) => Array.from({ length: count }, (_, i) => make(i));
 
 describe('shares of reactions', () => {
-  let team;
-  let follower;
   let ann;
   let mallory;
   let bridge;
   let serial = 0;
 
-  before(async () => {
-    team = await Team.create({ auth: '    bridge: {channels: {"*": [read, send, send_as]}}\n' });
-    await team.start();
-    [follower] = team.cluster.followersOf(await team.cluster.leader());
-    [ann, mallory] = await Promise.all([team.join('ann'), team.join('mallory')]);
-    bridge = bearer(team.issuer.token('relay', ['bridge']));
-  });
-  after(() => team?.destroy());
+  const { team, call } = sharedTeam(
+    { auth: '    bridge: {channels: {"*": [read, send, send_as]}}\n', route: { to: 'follower', isSteady: true } },
+    async () => {
+      [ann, mallory] = await Promise.all([team.join('ann'), team.join('mallory')]);
+      bridge = bearer(team.issuer.token('relay', ['bridge']));
+    },
+  );
 
-  const call = (by, method, request) => team.grpc(follower, by, method, request, { isSteady: true });
   const send = async (by, message) => (await call(by, 'SendMessage', { channelId: 'a', ...message })).sequence;
   const reaction = (targetSequence, more) => ({
     channelId: 'a',

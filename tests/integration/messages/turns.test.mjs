@@ -2,12 +2,13 @@
 // tests/unit/dispatch/turns_test.c.
 // Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { Team, callOn } from '../lib/accounts.mjs';
+import { callOn } from '../lib/accounts.mjs';
 import { base64, textOf } from '../lib/conversations.mjs';
 import { exchange } from '../lib/http.mjs';
 import { grpc } from '../lib/messenger.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 
 const FLOOD = 12;
@@ -15,30 +16,27 @@ const FLOOD = 12;
 const PADDING = Object.fromEntries(Array.from({ length: 40_000 }, (_, i) => [`k${i.toString(36)}`, 0]));
 const ROLES = '    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create]}\n';
 
-let team;
-let node;
 let eve;
 let ann;
 
-before(async () => {
-  team = await Team.create({
+const { team } = sharedTeam(
+  {
     size: 1,
     auth: ROLES,
     extra: 'http: {threads: 1}\nwebhooks: {posts_per_second: 1, burst: 20}',
-  });
-  await team.start();
-  [node] = team.cluster.nodes;
-  eve = await team.join('eve', ['keeper']);
-  ann = await team.join('ann');
-});
-after(() => team.destroy());
+  },
+  async () => {
+    eve = await team.join('eve', ['keeper']);
+    ann = await team.join('ann');
+  },
+);
 
-const post = (path, body, headers = {}) => exchange(node, path, { method: 'POST', headers, body });
+const post = (path, body, headers = {}) => exchange(team.node, path, { method: 'POST', headers, body });
 const postCall = (path, body, headers) => post(path, body, { 'content-type': 'application/json', ...headers });
 const texts = async (channelId) => (await team.call(ann, 'ReadHistory', { channelId })).messages.map(textOf);
 
 async function openSocket({ authorization }) {
-  const ws = await WsClient.open(node.http);
+  const ws = await WsClient.open(team.node.http);
   await callOn(ws, 'Authenticate', { token: authorization.replace('Bearer ', '') });
   return ws;
 }
@@ -60,14 +58,14 @@ async function expectServedMeanwhile(flood, other) {
 }
 
 const many = (make) => Array.from({ length: FLOOD }, (_, i) => make(i));
-const listChannels = (via) => () => team[via](node, ann, 'ListChannels');
+const listChannels = (via) => () => team[via](team.node, ann, 'ListChannels');
 
 test('a channel full of names is counted for everybody, however many ask', async () => {
   await team.call(eve, 'CreateChannel', { channelId: 'names' });
   const messages = Array(500).fill({ channelId: 'names', payload: base64(`@ann ${'@a '.repeat(63)}`) });
   for (let i = 0; i < 23; i += 1) await team.call(eve, 'SendMessages', { messages });
   const count = async (who) => {
-    const { rows } = await team.grpc(node, who, 'ListUnread', { afterChannelId: 'm', limit: 1 });
+    const { rows } = await team.grpc(team.node, who, 'ListUnread', { afterChannelId: 'm', limit: 1 });
     return rows.map((row) => `${row.unread} ${row.mentions ?? 0}`).join();
   };
   const counts = await Promise.all([...Array(40).fill(eve), ann, team.root].map(count));
@@ -133,7 +131,7 @@ test('so do compressed requests without a credential', async () => {
 });
 
 test('large gRPC requests in JSON take turns with others', async (t) => {
-  const client = new grpc.Client(node.grpc, grpc.credentials.createInsecure());
+  const client = new grpc.Client(team.node.grpc, grpc.credentials.createInsecure());
   t.after(() => client.close());
   const metadata = new grpc.Metadata();
   metadata.set('authorization', eve.authorization);

@@ -1,26 +1,23 @@
 // Where calls and ticket numbers lead: set by admins, and shown only after a login.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const PROTOCOLS = ['grpc', 'connect', 'ws'];
 const NONE = { callUrl: '', patterns: [] };
 const PAY = { prefix: 'PAY-', url: 'https://tickets.example/browse/PAY-{id}' };
 
-let team;
 let follower;
 let other;
 let ann;
 
-before(async () => {
-  team = await Team.create();
-  await team.start();
+const { team } = sharedTeam({}, async () => {
   [follower, other] = team.cluster.followersOf(await team.cluster.leader());
   ann = await team.join('ann');
 });
-after(() => team?.destroy());
 
 const set = (request, caller = team.root) => team.grpc(follower, caller, 'SetLinks', request);
 async function linksOf(caller, protocol = 'grpc') {

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { exchange } from '../lib/http.mjs';
 import { saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const PNG = Buffer.from(
   'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==',
@@ -16,18 +17,12 @@ const padded = (size) => Buffer.concat([PNG], size);
 const NONE = { name: '', logoUrl: '', callUrl: '', patterns: [] };
 const INVALID = 'INVALID_ARGUMENT INVALID_FIELD';
 
-let team;
-let leader;
 let follower;
 let other;
 
-before(async () => {
-  team = await Team.create();
-  await team.start();
-  leader = await team.cluster.leader();
-  [follower, other] = team.cluster.followersOf(leader);
+const { team } = sharedTeam({}, async () => {
+  [follower, other] = team.cluster.followersOf(team.leader);
 });
-after(() => team?.destroy());
 
 const set = (request, caller = team.root) => team.grpc(follower, caller, 'SetOrganization', request);
 const get = (node = other) => team.grpc(node, {}, 'GetOrganization');
@@ -49,7 +44,8 @@ test('everybody reads at once, on every node and protocol, what an admin has set
     const response = await team[protocol](follower, team.root, 'SetOrganization', request);
     assert.equal(response.name, request.name.trim());
     assert.match(response.logoUrl, /^\/v1\/logo\/[0-9a-f]{16}$/);
-    for (const node of [other, leader]) assert.deepEqual(await team[protocol](node, {}, 'GetOrganization'), response);
+    for (const node of [other, team.leader])
+      assert.deepEqual(await team[protocol](node, {}, 'GetOrganization'), response);
     const { image, ...rest } = await team[protocol](other, {}, 'GetLogo');
     assert.deepEqual(
       [Buffer.from(image, 'base64'), rest],
@@ -119,7 +115,7 @@ test('raftogramctl changes the name and the logo one at a time', async () => {
 test('without a quorum, many readers at once get what the node has', async () => {
   const expected = await set({ name: 'Alone', logo: PNG });
   await get();
-  await Promise.all([leader, follower].map(({ index }) => team.cluster.kill(index)));
+  await Promise.all([team.leader, follower].map(({ index }) => team.cluster.kill(index)));
   for (const response of await Promise.all(Array.from({ length: 100 }, () => get())))
     assert.deepEqual(response, expected);
 });

@@ -1,11 +1,12 @@
 // Passwords in any normal form, addresses, statuses, pictures, who is online, and finding people.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, basic, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { basic, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { exchange } from '../lib/http.mjs';
 import { IrcClient } from '../lib/irc.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 
 const PNG = Buffer.from(
@@ -14,22 +15,13 @@ const PNG = Buffer.from(
 );
 const INVALID = 'INVALID_ARGUMENT INVALID_FIELD';
 
-let team;
-let leader;
-let follower;
 let ann;
 let bob;
 
-before(async () => {
-  team = await Team.create({ irc: true });
-  await team.start();
-  leader = await team.cluster.leader();
-  [follower] = team.cluster.followersOf(leader);
+const { team, call } = sharedTeam({ irc: true, route: { to: 'follower' } }, async () => {
   [ann, bob] = [await team.join('ann'), await team.join('bob')];
 });
-after(() => team?.destroy());
 
-const call = (headers, method, request) => team.grpc(follower, headers, method, request);
 const outcome = (...args) => outcomeOf(call(...args));
 const see = async (headers, userId) => (await call(headers, 'GetUsers', { userIds: [userId] })).users[0];
 const find = async (query, more) =>
@@ -108,7 +100,7 @@ test('isNameShared follows renames in both directions, on every node and in ever
   );
   assert.equal(await rename(ann, 'B0B'), true);
   const seen = [
-    (await team.grpc(leader, bob, 'WhoAmI')).user,
+    (await team.grpc(team.leader, bob, 'WhoAmI')).user,
     (await call({}, 'Login', { userId: 'bob', password: PASSWORD })).user,
     (await call(bob, 'SetStatus', {})).user,
     ...(await call(team.root, 'ListUsers', { prefix: 'bob' })).users,
@@ -140,7 +132,7 @@ test('imported and disabled accounts share a name, and erased ones only their id
 
 test('a picture is served as a file is, under a URL that ends with it', async () => {
   const set = async (image) => (await call(ann, 'SetAvatar', { image })).user.avatarUrl;
-  const get = (url, headers = bob, method = 'GET') => exchange(leader, url, { headers, method });
+  const get = (url, headers = bob, method = 'GET') => exchange(team.leader, url, { headers, method });
   const first = await set(PNG);
   assert.equal((await see(bob, 'ann')).avatarUrl, first);
   const { bytes, headers } = await get(first);
@@ -200,11 +192,11 @@ test('a person is online while a WebSocket or an IRC client of theirs is connect
         userIds.join(),
     );
   await expect();
-  const first = await WsClient.open(leader.http, { headers: ann });
-  const second = await WsClient.open(follower.http);
-  const program = await WsClient.open(leader.http, { headers: team.operator });
+  const first = await WsClient.open(team.leader.http, { headers: ann });
+  const second = await WsClient.open(team.follower.http);
+  const program = await WsClient.open(team.leader.http, { headers: team.operator });
   await second.call('Authenticate', { token: ann.authorization.slice('Bearer '.length) });
-  const irc = await IrcClient.open(leader.irc, 'bob', { pass: PASSWORD });
+  const irc = await IrcClient.open(team.leader.irc, 'bob', { pass: PASSWORD });
   await expect('bob', 'ann');
   second.socket.terminate();
   irc.socket.destroy();
@@ -241,10 +233,10 @@ test('people are found by the start of any word, also after a rename and a resta
   assert.deepEqual([await find('mull'), await find('bake')], [['eva_muller', 'jm'], ['bob']]);
   for (const request of [{ query: 'x'.repeat(129) }, { query: 'a', prefix: 'a' }])
     assert.equal(await outcome(team.root, 'ListUsers', request), INVALID);
-  await team.cluster.stopNode(follower.index);
-  await team.cluster.ready(team.cluster.startNode(follower.index));
+  await team.cluster.stopNode(team.follower.index);
+  await team.cluster.ready(team.cluster.startNode(team.follower.index));
   assert.deepEqual(
-    (await team.connect(follower, team.root, 'ListUsers', { query: 'kier' })).users.map((user) => user.userId),
+    (await team.connect(team.follower, team.root, 'ListUsers', { query: 'kier' })).users.map((user) => user.userId),
     ['sk'],
   );
 });

@@ -1,7 +1,7 @@
 // Channel policies, mostly through a follower.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { Cluster } from '../lib/cluster.mjs';
 import { base64, openStream, textOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
@@ -9,6 +9,7 @@ import { exchange } from '../lib/http.mjs';
 import { IrcClient } from '../lib/irc.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 import { callTool } from '../lib/mcp.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 
 const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
@@ -24,30 +25,23 @@ const ROLES = {
   bridge: 'bridge',
   otto: 'outsider',
 };
-const users = {};
-let team;
-let leader;
-let follower;
 
-before(async () => {
-  team = await (
-    await Team.create({
-      irc: true,
-      extra: 'mcp: {enabled: true}',
-      auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
+const { team, users } = sharedTeam(
+  {
+    irc: true,
+    extra: 'mcp: {enabled: true}',
+    auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
     keeper: {channels: {"*": [read, send, manage]}}
     warden: {conversations: [manage]}
     bridge: {channels: {"*": [read, send, send_as]}}
     outsider: {channels: {"elsewhere": [read]}}`,
-    })
-  ).start();
-  for (const [who, role] of Object.entries(ROLES)) users[who] = await team.join(who, [role]);
-  leader = team.cluster.knownLeader;
-  [follower] = team.cluster.followersOf(leader);
-});
-after(() => team.destroy());
+  },
+  async () => {
+    for (const [who, role] of Object.entries(ROLES)) await team.join(who, [role]);
+  },
+);
 
-const call = (who, method, request, node = follower) =>
+const call = (who, method, request, node = team.follower) =>
   team.grpc(node, users[who], method, request, { isSteady: true });
 const create = async (channelId) => (await call('ann', 'CreateChannel', { channelId })).channelId;
 const set = (who, channelId, policy, node) => call(who, 'SetChannelPolicy', { channelId, policy }, node);
@@ -87,7 +81,7 @@ test('only managers and posters post, on every protocol', async (t) => {
   );
   for (const protocol of ['grpc', 'connect', 'ws']) {
     assert.equal(
-      await outcomeOf(team[protocol](follower, users.bob, 'SendMessage', message(channelId, 'no'))),
+      await outcomeOf(team[protocol](team.follower, users.bob, 'SendMessage', message(channelId, 'no'))),
       REFUSED,
       protocol,
     );
@@ -97,9 +91,10 @@ test('only managers and posters post, on every protocol', async (t) => {
     REFUSED,
   );
   assert.deepEqual(await history('a'), []);
-  assert.equal(await outcomeOf(callTool(follower, users.bob, 'send_message', { channelId, text: 'no' })), REFUSED);
-  for (const node of [leader, follower]) assert.equal(await publish('bob', node, channelId, ['no', 'no']), REFUSED);
-  const client = new IrcClient(follower.irc);
+  assert.equal(await outcomeOf(callTool(team.follower, users.bob, 'send_message', { channelId, text: 'no' })), REFUSED);
+  for (const node of [team.leader, team.follower])
+    assert.equal(await publish('bob', node, channelId, ['no', 'no']), REFUSED);
+  const client = new IrcClient(team.follower.irc);
   t.after(() => client.close());
   await client.register('bob', { pass: tokenOf('bob') });
   await client.join('#news');
@@ -152,7 +147,7 @@ test('each rule covers its own, and reactions, edits and deletions stay open', a
   await call('max', 'SetTopic', { channelId, topic: 'theirs' });
   await call('ann', 'SetPinned', { channelId, sequence: 1, isPinned: true });
   assert.equal(await say('bob', channelId, '', { kind: 'DELETE', targetSequence: 2 }), 'OK');
-  const client = new IrcClient(follower.irc);
+  const client = new IrcClient(team.follower.irc);
   t.after(() => client.close());
   await client.register('bob', { pass: tokenOf('bob') });
   await client.join('#rules');
@@ -205,7 +200,8 @@ test('incoming hooks are exempt', async () => {
   const { path } = await call('max', 'CreateIncomingHook', { channelId, name: 'ci' });
   const body = JSON.stringify({ text: '<!channel> down' });
   assert.equal(
-    (await exchange(follower, path, { method: 'POST', headers: { 'content-type': 'application/json' }, body })).status,
+    (await exchange(team.follower, path, { method: 'POST', headers: { 'content-type': 'application/json' }, body }))
+      .status,
     200,
   );
   assert.equal((await history(channelId)).at(-1).mentioned.isEveryone, true);
@@ -271,7 +267,7 @@ test('a private channel is managed by its owner and by conversations: [manage], 
 
 test('responses and watchers show the policy, and who manages the channel', async (t) => {
   const channelId = await create('shown');
-  const watch = await openStream(team, 'ws', follower, users.ann, 'WatchChannels', { prefix: channelId });
+  const watch = await openStream(team, 'ws', team.follower, users.ann, 'WatchChannels', { prefix: channelId });
   t.after(() => watch.close());
   await watch.complete();
   assert.equal((await listed('ann', channelId)).policy, undefined);
@@ -297,12 +293,12 @@ test('responses and watchers show the policy, and who manages the channel', asyn
 test('a stream stores nothing after the frame that a new policy refuses', async () => {
   const channelId = await create('stream');
   const texts = Array.from({ length: 2000 }, (_, i) => String(i));
-  const published = publish('bob', leader, channelId, texts);
+  const published = publish('bob', team.leader, channelId, texts);
   while ((await history(channelId)).length === 0);
-  await set('max', channelId, { posting: RESTRICTED }, leader);
-  await set('max', channelId, {}, leader);
+  await set('max', channelId, { posting: RESTRICTED }, team.leader);
+  await set('max', channelId, {}, team.leader);
   assert.ok(['OK', REFUSED].includes(await published));
-  const stored = (await team.cluster.client(leader).all(channelId)).map(textOf);
+  const stored = (await team.cluster.client(team.leader).all(channelId)).map(textOf);
   assert.deepEqual(stored, texts.slice(0, stored.length));
 });
 
@@ -314,14 +310,14 @@ test('a manager posts through a restarted node, in the order of the calls', asyn
       [{ loud: 'mentioningEveryone', topic: 'curating' }[channelId] ?? 'posting']: RESTRICTED,
     });
   await team.call(team.operator, 'Compact', {});
-  await follower.process.stop();
-  team.cluster.startNode(follower.index);
-  await team.cluster.ready(follower);
+  await team.follower.process.stop();
+  team.cluster.startNode(team.follower.index);
+  await team.cluster.ready(team.follower);
   assert.deepEqual(
     [
       await say('max', 'unary'),
       await say('max', 'loud', '@channel'),
-      await publish('max', follower, 'frames', ['1', '2', '3']),
+      await publish('max', team.follower, 'frames', ['1', '2', '3']),
     ],
     ['OK', 'OK', 'OK'],
   );
@@ -329,7 +325,7 @@ test('a manager posts through a restarted node, in the order of the calls', asyn
   assert.equal((await history('loud')).at(-1).mentioned.isEveryone, true);
   assert.deepEqual((await history('frames')).map(textOf), ['first', '1', '2', '3']);
 
-  const ws = await WsClient.open(follower.http);
+  const ws = await WsClient.open(team.follower.http);
   t.after(() => ws.socket.terminate());
   await callOn(ws, 'Authenticate', { token: tokenOf('max') });
   for (const channelId of ordered) {
@@ -347,9 +343,9 @@ test('a manager posts through a restarted node, in the order of the calls', asyn
 
 test('the sends of a connection keep their order while its caller loses a role', async (t) => {
   const channelId = await create('demoted');
-  users.dee = await team.join('dee');
+  await team.join('dee');
   const setRoles = (...roles) => team.call(team.root, 'SetRoles', { userId: 'dee', roles });
-  for (const node of [leader, follower]) {
+  for (const node of [team.leader, team.follower]) {
     const ws = await WsClient.open(node.http);
     t.after(() => ws.socket.terminate());
     await callOn(ws, 'Authenticate', { token: tokenOf('dee') });
@@ -378,7 +374,7 @@ test('raftogramctl shows and changes it', async () => {
   const channelId = await create('ctl');
   const flags = [
     '-addr',
-    follower.grpc,
+    team.follower.grpc,
     '-timeout',
     '30s',
     '-token-file',

@@ -1,14 +1,12 @@
 // The IRC port with logins: credentials, direct messages and private channels.
 import assert from 'node:assert/strict';
-import { after, afterEach, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { afterEach, test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { ALL_CAPS, IrcClient } from '../lib/irc.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
-let team;
-const users = {};
 const clients = [];
 
 const tokenOf = (headers) => headers.authorization.replace('Bearer ', '');
@@ -29,19 +27,19 @@ async function open(user, { node = 0, caps = [] } = {}) {
   return client;
 }
 
-before(async () => {
-  team = await Team.create({
+const { team, users } = sharedTeam(
+  {
     irc: true,
     extra: 'limits: {per_client: {connections: 8}}',
     auth:
       '    talker: {channels: {"*": [read, send]}, conversations: [create]}\n    backend: {conversations: [access]}\n' +
       '    picky: {channels: {a: [read], open: [read, send]}}',
-  });
-  await team.start();
-  for (const user of ['ann', 'ben', 'cat', 'dan', 'eve']) users[user] = await team.join(user, ['talker']);
-});
+  },
+  async () => {
+    for (const user of ['ann', 'ben', 'cat', 'dan', 'eve']) await team.join(user, ['talker']);
+  },
+);
 afterEach(() => clients.splice(0).forEach((client) => client.close()));
-after(() => team.destroy());
 
 test('the nick is the subject of a password or of any token, by SASL or PASS', async () => {
   const longToken = team.issuer.token('Service 1', [
@@ -170,9 +168,9 @@ test('direct messages arrive without JOIN, on every connection of both users', a
 });
 
 test('the permission to access all conversations does not deliver those of others', async () => {
-  users.audit = await team.join('audit', ['backend']);
+  await team.join('audit', ['backend']);
   const [client, witness] = [await open('audit'), await open('eve')];
-  users.fay = await team.join('fay', ['talker']);
+  await team.join('fay', ['talker']);
   await say('fay', await direct('fay', 'eve'), 'for eve');
   await witness.seen(/for eve/);
   await say('fay', await direct('fay', 'audit'), 'for audit');

@@ -1,22 +1,17 @@
 // In IRC nobody passes for another, no public channel passes for a private one, and nobody uses up another's limits.
 import assert from 'node:assert/strict';
-import { after, afterEach, before, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { afterEach, test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { exchange } from '../lib/http.mjs';
 import { ALL_CAPS, IrcClient } from '../lib/irc.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
-/** @type {Team} */
-let team;
-/** @type {Record<string, {authorization: string}>} */
-const users = {};
 /** @type {IrcClient[]} */
 const clients = [];
 
-const call = (user, method, request) => team.call(users[user], method, request);
-const say = (user, channelId, text, more) => call(user, 'SendMessage', { channelId, payload: base64(text), ...more });
 const direct = async (user, ...userIds) => (await call(user, 'OpenDirect', { userIds })).channel.channelId;
 const createPrivate = async (user, name, ...memberIds) =>
   (await call(user, 'CreatePrivateChannel', { name, memberIds })).channel.channelId;
@@ -38,26 +33,23 @@ async function open(user, caps = []) {
   return client;
 }
 
-async function addBot(userId, roles = ['talker']) {
-  await team.call(team.root, 'CreateBot', { userId, roles });
-  users[userId] = bearer((await team.call(team.root, 'CreateToken', { userId, name: 'test' })).token);
-}
+const addBot = (userId, roles = ['talker']) => team.addBot(userId, roles);
 
-before(async () => {
-  team = await Team.create({
+const { team, users, call, say } = sharedTeam(
+  {
     size: 1,
     irc: true,
     extra: 'limits: {per_client: {subscriptions: 20}}',
     auth:
       '    talker: {channels: {"*": [read, send, create]}, conversations: [create]}\n' +
       '    boss: {channels: {"*": [read, send, create, send_as, moderate]}, conversations: [create, manage]}',
-  });
-  await team.start();
-  for (const user of ['ann', 'bo', 'eve', 'vic']) await addBot(user);
-  await addBot('boss', ['boss']);
-});
+  },
+  async () => {
+    for (const user of ['ann', 'bo', 'eve', 'vic']) await addBot(user);
+    await addBot('boss', ['boss']);
+  },
+);
 afterEach(() => clients.splice(0).forEach((client) => client.close()));
-after(() => team.destroy());
 
 test('JOIN creates no channel that is named like a private one of the user, and tells its id', async () => {
   const client = await open('bo');

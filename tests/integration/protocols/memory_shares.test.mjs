@@ -6,11 +6,12 @@ import { readFileSync } from 'node:fs';
 import { Agent, request as httpRequest } from 'node:http';
 import http2 from 'node:http2';
 import { connect } from 'node:net';
-import { after, afterEach, before, test } from 'node:test';
-import { Team, bearer } from '../lib/accounts.mjs';
+import { afterEach, test } from 'node:test';
+import { bearer } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { exchange } from '../lib/http.mjs';
 import { frame } from '../lib/raw.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 
 const MEMORY_MIB = 256;
@@ -20,10 +21,6 @@ const TEXT = '\x01'.repeat(4096); // six times as large in JSON
 const HISTORY = { channelId: 'a', limit: 256, encoding: 'text' };
 
 /** @typedef {{authorization: string}} Member */
-/** @type {Team} */
-let team;
-/** @type {any} */
-let node;
 /** @type {(() => void)[]} */
 const closers = [];
 
@@ -32,7 +29,7 @@ const member = (name) => bearer(team.issuer.token(name, ['member']));
 
 /** Adds up the series that begin with `prefix`. @param {string} prefix */
 async function sum(prefix) {
-  const text = await (await fetch(`http://${node.http}/metrics`, { headers: team.operator })).text();
+  const text = await (await fetch(`http://${team.node.http}/metrics`, { headers: team.operator })).text();
   return text
     .split('\n')
     .filter((line) => line.startsWith(prefix))
@@ -41,7 +38,7 @@ async function sum(prefix) {
 
 /** @param {Member} headers */
 async function openSocket(headers) {
-  const ws = await WsClient.open(node.http, { headers });
+  const ws = await WsClient.open(team.node.http, { headers });
   ws.closed.then(({ code }) => ws.pending.forEach(({ fail }) => fail(new Error(`closed with ${code}`))));
   closers.push(() => ws.socket.terminate());
   return ws;
@@ -59,18 +56,20 @@ const UNREAD = {
   Connect(by, method, request, count) {
     const body = JSON.stringify(request);
     for (let i = 0; i < count; i += 1) {
-      const socket = connect(Number(node.http.split(':')[1]), '127.0.0.1')
+      const socket = connect(Number(team.node.http.split(':')[1]), '127.0.0.1')
         .on('error', () => {})
         .pause();
       closers.push(() => socket.destroy());
       socket.write(
-        `POST ${MESSENGER}${method} HTTP/1.1\r\nHost: ${node.http}\r\nAuthorization: ${by.authorization}\r\n` +
+        `POST ${MESSENGER}${method} HTTP/1.1\r\nHost: ${team.node.http}\r\nAuthorization: ${by.authorization}\r\n` +
           `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`,
       );
     }
   },
   gRPC(by, method, request, count) {
-    const session = http2.connect(`http://${node.grpc}`, { settings: { initialWindowSize: 0 } }).on('error', () => {});
+    const session = http2
+      .connect(`http://${team.node.grpc}`, { settings: { initialWindowSize: 0 } })
+      .on('error', () => {});
     closers.push(() => session.destroy());
     return Promise.all(
       Array.from(
@@ -102,38 +101,39 @@ async function assertOthersAreServed() {
   assert.ok((await ws.call('ReadHistory', HISTORY)).messages.length > 200);
   await ws.close();
   for (const protocol of ['connect', 'grpc']) {
-    assert.ok((await team[protocol](node, member('ann'), 'ReadHistory', HISTORY)).messages.length > 200, protocol);
+    assert.ok((await team[protocol](team.node, member('ann'), 'ReadHistory', HISTORY)).messages.length > 200, protocol);
   }
   if ((await sum('process_virtual_memory_bytes')) > 2 ** 42) return; // a sanitizer keeps what is freed
   const peakMib =
-    Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${node.process.child.pid}/status`, 'utf8'))?.[1]) / 1024;
+    Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${team.node.process.child.pid}/status`, 'utf8'))?.[1]) / 1024;
   assert.ok(peakMib < MEMORY_MIB, `${peakMib} MiB`);
 }
 
-before(async () => {
-  const extra = `limits: {memory: ${MEMORY_MIB}MiB, max_calls: ${MAX_CALLS}, max_payload_bytes: 4KiB, max_frame_bytes: 16MiB}`;
-  team = await Team.create({ size: 1, extra });
-  await team.start();
-  [node] = team.cluster.nodes;
-  const ws = await openSocket(member('max'));
-  for (let at = 0; at < 256; at += 64) {
-    await Promise.all(
-      Array.from({ length: 64 }, (_, i) => [
-        ws.call('SetPreference', { key: `k${at + i}`, value: TEXT }),
-        ws.call('SendMessage', { channelId: 'a', text: TEXT }),
-      ]).flat(),
-    );
-  }
-});
+const { team } = sharedTeam(
+  {
+    size: 1,
+    extra: `limits: {memory: ${MEMORY_MIB}MiB, max_calls: ${MAX_CALLS}, max_payload_bytes: 4KiB, max_frame_bytes: 16MiB}`,
+  },
+  async () => {
+    const ws = await openSocket(member('max'));
+    for (let at = 0; at < 256; at += 64) {
+      await Promise.all(
+        Array.from({ length: 64 }, (_, i) => [
+          ws.call('SetPreference', { key: `k${at + i}`, value: TEXT }),
+          ws.call('SendMessage', { channelId: 'a', text: TEXT }),
+        ]).flat(),
+      );
+    }
+  },
+);
 afterEach(async () => {
   closers.splice(0).forEach((close) => close());
   await until(
     'the calls and sockets to end',
     async () => (await sum('raftogram_grpc_calls ')) + (await sum('raftogram_websocket_connections ')) === 0,
   );
-  await until('the memory to be free', () => team.grpc(node, member('max'), 'ListPreferences'));
+  await until('the memory to be free', () => team.grpc(team.node, member('max'), 'ListPreferences'));
 });
-after(() => team?.destroy());
 
 for (const protocol of Object.keys(UNREAD)) {
   test(`unread responses of ${protocol} count against their subject on every port`, async () => {
@@ -142,13 +142,13 @@ for (const protocol of Object.keys(UNREAD)) {
     await assertOthersAreServed();
     const refusal = await until('a refusal', async () => {
       await flood(protocol, [max], 'ListPreferences'); // takes what was only reserved before
-      return team.connect(node, max, 'ListPreferences').then(
+      return team.connect(team.node, max, 'ListPreferences').then(
         () => null,
         (error) => error,
       );
     });
     assert.match(refusal.message, /OVERLOADED: .*read the earlier responses/);
-    await team.ws(node, max, 'SendMessage', { channelId: 'a', text: 'writes go on' });
+    await team.ws(team.node, max, 'SendMessage', { channelId: 'a', text: 'writes go on' });
   });
 }
 
@@ -161,7 +161,7 @@ test('when several members read nothing, the heaviest is disconnected', async ()
 
 test('unread gRPC responses leave slots for the calls of others', async () => {
   for (let i = 0; i <= MAX_CALLS / 64; i += 1) await UNREAD.gRPC(member('max'), 'ListChannels', {}, 64);
-  await team.grpc(node, member('ann'), 'ListChannels');
+  await team.grpc(team.node, member('ann'), 'ListChannels');
 });
 
 test('half-sent messages of some members leave memory for a large one of another', async () => {
@@ -173,7 +173,7 @@ test('half-sent messages of some members leave memory for a large one of another
       ws.socket.on('pong', () => done(false)).on('close', () => done(true));
     });
   }
-  await team.ws(node, member('ann'), 'SendMessages', { messages: Array(20).fill({ channelId: 'a', text: TEXT }) });
+  await team.ws(team.node, member('ann'), 'SendMessages', { messages: Array(20).fill({ channelId: 'a', text: TEXT }) });
 });
 
 test('half-sent bodies do not count for another member who used their connections before', async () => {
@@ -182,11 +182,11 @@ test('half-sent bodies do not count for another member who used their connection
   const [own, ...pooled] = Array.from({ length: 7 }, () => new Agent({ keepAlive: true, maxSockets: 1 }));
   for (const agent of [own, ...pooled]) {
     closers.push(() => agent.destroy());
-    assert.equal((await exchange(node, path, { method: 'POST', headers: ann, body: '{}', agent })).status, 200);
+    assert.equal((await exchange(team.node, path, { method: 'POST', headers: ann, body: '{}', agent })).status, 200);
   }
   const [refusal] = await Promise.any(
     pooled.map((agent) => {
-      const post = httpRequest(`http://${node.http}${path}`, { method: 'POST', headers: max, agent }).on(
+      const post = httpRequest(`http://${team.node.http}${path}`, { method: 'POST', headers: max, agent }).on(
         'error',
         () => {},
       );
@@ -195,7 +195,7 @@ test('half-sent bodies do not count for another member who used their connection
     }),
   );
   assert.equal(refusal.statusCode, 503);
-  const { status, text } = await exchange(node, path, {
+  const { status, text } = await exchange(team.node, path, {
     method: 'POST',
     headers: ann,
     body: '{}'.padEnd(1 << 20),
@@ -217,5 +217,5 @@ test('a full batch still reports the outcome of a write', async () => {
 
 test('a small limits.max_payload_bytes does not limit lists of users over gRPC', async () => {
   const userIds = Array.from({ length: 1000 }, (_, i) => `${i}`.padStart(100, 'u'));
-  for (const method of ['GetUsers', 'GetOnline']) await team.grpc(node, team.root, method, { userIds });
+  for (const method of ['GetUsers', 'GetOnline']) await team.grpc(team.node, team.root, method, { userIds });
 });

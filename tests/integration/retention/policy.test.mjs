@@ -1,19 +1,17 @@
 // The organization's retention policy.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { DAY_MS } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, textOf } from '../lib/conversations.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
-let team;
 let ann;
 
-before(async () => {
-  team = await (await Team.create({ size: 1, auth: '    maker: {conversations: [create]}' })).start();
+const { team } = sharedTeam({ size: 1, auth: '    maker: {conversations: [create]}' }, async () => {
   ann = await team.join('ann');
 });
-after(() => team.destroy());
 
 const set = (request) => team.call(team.root, 'SetRetentionPolicy', request);
 const agesOf = (policy) => policy && [policy.publicMaxAgeMs, policy.privateMaxAgeMs, policy.directMaxAgeMs].map(Number);

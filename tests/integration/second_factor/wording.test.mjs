@@ -1,18 +1,11 @@
 // What people read: the cause of a refused code, and the chat's name in other apps.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { test } from 'node:test';
 import { PASSWORD } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { enableTotp, totp } from '../lib/totp.mjs';
 
-let team;
-before(async () => {
-  team = await Team.create({ size: 1 });
-  await team.start();
-});
-after(() => team?.destroy());
-
-const call = (...args) => team.connect(team.cluster.nodes[0], ...args);
+const { team, call } = sharedTeam({ size: 1, route: { to: 'leader', protocol: 'connect' } });
 
 test('a refused code names its cause, but only after the password', async () => {
   const ann = await team.join('ann');

@@ -1,14 +1,15 @@
 // Layouts and their elements, natively and in Slack's API.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
-import { Team, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
+import { after, test } from 'node:test';
+import { bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, openStream, textOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { HookReceiver } from '../lib/hook_receiver.mjs';
 import { exchange } from '../lib/http.mjs';
 import { saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
 import { SlackSocket } from '../lib/slack_socket.mjs';
 import { WsClient } from '../lib/websocket.mjs';
@@ -16,11 +17,7 @@ import { WsClient } from '../lib/websocket.mjs';
 const INVALID = 'INVALID_ARGUMENT INVALID_FIELD';
 const NO_ELEMENT = 'NOT_FOUND BUTTON_NOT_FOUND';
 const tokens = {};
-const users = {};
-let team;
-let node;
 let socket;
-let receiver;
 
 const plain = (text) => ({ type: 'plain_text', text });
 const section = (text, more) => ({ type: 'section', text: { type: 'mrkdwn', text }, ...more });
@@ -29,10 +26,9 @@ const actions = (...elements) => ({ type: 'actions', block_id: 'b', elements });
 const option = (value) => ({ text: plain(value.toUpperCase()), value });
 const filler = (kilobytes) => Array.from({ length: kilobytes / 2 }, () => section('é'.repeat(980)));
 
-const call = (who, method, request) => team.connect(node, users[who], method, request);
 const history = async (channelId) => (await call('ann', 'ReadHistory', { channelId })).messages;
 const last = async (channelId) => (await history(channelId)).at(-1);
-const slack = (method, args, who = 'bot') => callSlack(node, tokens[who], method, args);
+const slack = (method, args, who = 'bot') => callSlack(team.node, tokens[who], method, args);
 const read = async ({ channel, ts }) => (await slack('conversations.replies', { channel, ts })).messages[0];
 const respond = (payload, body) =>
   fetch(payload.response_url, {
@@ -71,36 +67,33 @@ async function delivered(act, kind = 'interactive') {
   return (await socket.next(kind)).payload;
 }
 
-before(async () => {
-  receiver = await HookReceiver.start();
-  const extra = `slack: {enabled: true}\nsearch: {enabled: true}\nwebhooks: {allowed_hosts: ["${receiver.host}"]}`;
-  team = await (
-    await Team.create({
-      size: 1,
-      extra,
-      auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
-    blind: {channels: {"*": [send]}}
-    mighty: {channels: {"*": [read, send, send_as, moderate, manage]}}`,
-    })
-  ).start();
-  node = team.cluster.knownLeader;
-  users.root = team.root;
-  users.ann = await team.join('ann', ['person']);
-  tokens.ann = (await call('ann', 'CreateToken', { name: 'test' })).token;
-  for (const [id, role] of [
-    ['bot', 'person'],
-    ['blind', 'blind'],
-    ['mod', 'mighty'],
-  ])
-    await addBot(id, role);
-  await call('root', 'SetCommands', { botId: 'bot', commands: [{ name: 'ship' }] });
-  socket = await SlackSocket.open(node, tokens.bot);
-});
+const receiver = await HookReceiver.start();
 after(async () => {
   receiver.close();
   await socket?.close();
-  await team.destroy();
 });
+const { team, users, call } = sharedTeam(
+  {
+    size: 1,
+    extra: `slack: {enabled: true}\nsearch: {enabled: true}\nwebhooks: {allowed_hosts: ["${receiver.host}"]}`,
+    auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
+    blind: {channels: {"*": [send]}}
+    mighty: {channels: {"*": [read, send, send_as, moderate, manage]}}`,
+    route: { to: 'leader', protocol: 'connect' },
+  },
+  async () => {
+    await team.join('ann', ['person']);
+    tokens.ann = (await call('ann', 'CreateToken', { name: 'test' })).token;
+    for (const [id, role] of [
+      ['bot', 'person'],
+      ['blind', 'blind'],
+      ['mod', 'mighty'],
+    ])
+      await addBot(id, role);
+    await call('root', 'SetCommands', { botId: 'bot', commands: [{ name: 'ship' }] });
+    socket = await SlackSocket.open(team.node, tokens.bot);
+  },
+);
 
 test('what an app gives comes back in the response, the history and events', async () => {
   const given = {
@@ -205,19 +198,22 @@ test('every way of sending takes a layout beyond the limit of a payload, and kee
   assert.equal((await read(await post(channelId, { blocks }))).blocks.length, blocks.length);
   const message = { channelId, layout: JSON.stringify({ blocks }) };
   const small = { channelId, payload: base64('after') };
-  await team.grpc(node, users.bot, 'SendMessage', message);
+  await team.grpc(team.node, users.bot, 'SendMessage', message);
   await call('bot', 'SendMessages', { messages: [message, small] });
-  const ws = await WsClient.open(node.http);
+  const ws = await WsClient.open(team.node.http);
   t.after(() => ws.socket.terminate());
   await callOn(ws, 'Authenticate', { token: tokens.bot });
   await Promise.all([message, small].map((request) => callOn(ws, 'SendMessage', request)));
-  const publish = await openStream(team, 'grpc', node, users.bot, 'Publish', { frame: 1, messages: [message, small] });
+  const publish = await openStream(team, 'grpc', team.node, users.bot, 'Publish', {
+    frame: 1,
+    messages: [message, small],
+  });
   t.after(() => publish.close());
   await publish.until('the acknowledgement', () => publish.responses.length > 0);
   await until('a time that is still ahead', () =>
     call('bot', 'ScheduleMessage', { message, sendUnixMs: Date.now() + 1000 }),
   );
-  const stream = await openStream(team, 'ws', node, users.ann, 'Subscribe', { channelId });
+  const stream = await openStream(team, 'ws', team.node, users.ann, 'Subscribe', { channelId });
   t.after(() => stream.close());
   await stream.until('all messages', () => stream.messages.length === 9);
   assert.equal(stream.messages.map((row) => textOf(row).at(-1)).join(''), '………r…r…r…');
@@ -236,7 +232,7 @@ test('every way of sending takes a layout beyond the limit of a payload, and kee
   for (const layout of ['[]', '{"blocks":[{}]}', '{"text":1}', `{${' '.repeat(5000)}`]) {
     assert.equal(await outcomeOf(call('bot', 'SendMessages', { messages: [small, { channelId, layout }] })), INVALID);
   }
-  const refused = await openStream(team, 'grpc', node, users.bot, 'Publish', {
+  const refused = await openStream(team, 'grpc', team.node, users.bot, 'Publish', {
     frame: 1,
     messages: [{ channelId, layout: '{' }],
   });
@@ -305,7 +301,7 @@ test('a choice is checked, and reaches the app with the state', async () => {
     assert.equal(await outcomeOf(use(channelId, 'size', values, { clientMessageId: 'refused' })), INVALID);
   }
 
-  users.gus = await team.join('gus', ['person']);
+  await team.join('gus', ['person']);
   for (const who of ['gus', 'ann']) await call(who, 'JoinChannel', { channelId });
   await call('root', 'SetGuest', { userId: 'gus', isGuest: true });
   const asGuest = (values) => use(channelId, 'who', values, {}, 'gus');
@@ -469,7 +465,7 @@ test('the largest layout fits the default limit of a body, however an SDK escape
     ['x-www-form-urlencoded', String(new URLSearchParams({ channel, blocks }))],
     ['json', `{"channel": "${channel}", "blocks": ${blocks.replaceAll('é', '\\u00e9')}}`],
   ]) {
-    const { json } = await exchange(node, '/slack/api/chat.postMessage', {
+    const { json } = await exchange(team.node, '/slack/api/chat.postMessage', {
       method: 'POST',
       headers: { ...headers, 'content-type': `application/${type}` },
       body,
@@ -489,7 +485,7 @@ test('hooks and exports have layouts and values until an erasure; an import keep
   const { channelId: direct } = await use('exported', 'note', { note: 'regretted value' }, { sequence: 3 }, 'leaver');
   const login = [
     '-addr',
-    node.grpc,
+    team.node.grpc,
     '-token-file',
     saveSecret(team.cluster.dir, 'token', team.root.authorization.replace('Bearer ', '')),
   ];

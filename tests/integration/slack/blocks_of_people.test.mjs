@@ -1,21 +1,18 @@
 // Blocks from a person's token, whose messages are stored without a layout.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
 
 const channel = slackId('C', 'a');
-let team;
 let token;
 
 const call = (method, request) => team.connect(team.cluster.knownLeader, team.root, method, request);
 const slack = (method, args) => callSlack(team.cluster.knownLeader, token, method, args);
 
-before(async () => {
-  team = await (await Team.create({ size: 1, extra: 'slack: {enabled: true}' })).start();
+const { team } = sharedTeam({ size: 1, extra: 'slack: {enabled: true}' }, async () => {
   ({ token } = await call('CreateToken', { name: 'test' }));
 });
-after(() => team.destroy());
 
 test('blocks are stored as text, with a warning for what is lost', async () => {
   const { warning } = await slack('chat.postMessage', {

@@ -1,53 +1,49 @@
 // Slack's conversations and users methods, and its JSON of messages, by plain HTTP.
 // Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { upload } from '../lib/files.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { callSlack, slackId, tsOf } from '../lib/slack.mjs';
 import { SDK_TYPES, mismatches } from './sdk_types.mjs';
 
 const [ANN, BOB, APP] = ['ann', 'bob', 'app'].map((id) => slackId('U', id));
 
-let team;
-let node;
 let ann;
 let bob;
 const tokens = {};
 let channelCount = 0;
 
-before(async () => {
-  team = await (
-    await Team.create({
-      size: 1,
-      auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
+const { team } = sharedTeam(
+  {
+    size: 1,
+    auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
     sender: {channels: {"*": [send]}, conversations: [create]}`,
-      extra: 'slack: {enabled: true}\nfiles: {quota: 1MiB}\nlimits: {max_payload_bytes: 512KiB}',
-    })
-  ).start();
-  [node] = team.cluster.nodes;
-  ann = await team.join('ann', ['maker']);
-  bob = await team.join('bob');
-  await team.call(team.root, 'CreateUser', {
-    userId: 'cy',
-    displayName: 'Cy Young',
-    roles: ['member'],
-    email: 'cy@example.org',
-  });
-  for (const [userId, roles] of [
-    ['app', ['maker']],
-    ['plain', ['member']],
-    ['boss', ['admin']],
-  ]) {
-    await team.call(team.root, 'CreateBot', { userId, roles });
-    tokens[userId] = (await team.call(team.root, 'CreateToken', { name: 'slack', userId })).token;
-  }
-});
-after(() => team?.destroy());
+    extra: 'slack: {enabled: true}\nfiles: {quota: 1MiB}\nlimits: {max_payload_bytes: 512KiB}',
+  },
+  async () => {
+    ann = await team.join('ann', ['maker']);
+    bob = await team.join('bob');
+    await team.call(team.root, 'CreateUser', {
+      userId: 'cy',
+      displayName: 'Cy Young',
+      roles: ['member'],
+      email: 'cy@example.org',
+    });
+    for (const [userId, roles] of [
+      ['app', ['maker']],
+      ['plain', ['member']],
+      ['boss', ['admin']],
+    ]) {
+      await team.call(team.root, 'CreateBot', { userId, roles });
+      tokens[userId] = (await team.call(team.root, 'CreateToken', { name: 'slack', userId })).token;
+    }
+  },
+);
 
-const slack = (method, args, as = 'app') => callSlack(node, tokens[as], method, args);
+const slack = (method, args, as = 'app') => callSlack(team.node, tokens[as], method, args);
 const errorOf = async (...call) => (await slack(...call)).error;
 const textsOf = ({ messages }) => messages.map(({ text }) => text);
 const entryOf = (text, more) => ({ ...(text !== undefined && { payload: base64(text) }), ...more });
@@ -84,7 +80,7 @@ const inThread = (targetSequence, more) => ({ targetSequence, inThread: true, ..
 
 test('a message has its current text, reactions, thread, pin, files and buttons', async (t) => {
   const { channelId, channel, say } = await newChannel();
-  const { fileId } = await upload(node, channelId, 'data', { name: 'a b.TXT', headers: ann });
+  const { fileId } = await upload(team.node, channelId, 'data', { name: 'a b.TXT', headers: ann });
   const root = await say('first', { fileIds: [fileId] });
   const targetSequence = root.sequence;
   const edit = await say(`**now** @bob in #${channelId}, not @nobody in #nowhere`, { kind: 'EDIT', targetSequence });
@@ -197,7 +193,7 @@ test('no name that a person can choose mentions anybody when a program repeats i
   const name = 'R&D.<!channel>';
   await team.call(ann, 'UpdateChannel', { channelId, name: name.toLowerCase() });
   await team.call(bob, 'SetProfile', { displayName: name });
-  const { fileId } = await upload(node, channelId, 'data', { name, headers: ann });
+  const { fileId } = await upload(team.node, channelId, 'data', { name, headers: ann });
   await say('<!here>', { kind: 'REACTION', targetSequence: (await say('file', { fileIds: [fileId] })).sequence });
   const { user } = await slack('users.info', { user: BOB });
   assert.equal(user.real_name, 'R&D.&lt;!channel&gt;');

@@ -1,14 +1,12 @@
 // Long conversions run in slices, and in their reader's turn.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
 
 const READS = 24;
 const TRIES = 5; // a busy machine may pause this process during one
 
-/** @type {Team} */
-let team;
 /** @type {Record<string, string>} */
 const tokens = {};
 
@@ -28,16 +26,12 @@ async function fill(channelId, texts) {
   });
 }
 
-before(async () => {
-  team = await Team.create({ size: 1, extra: 'slack: {enabled: true}' });
-  await team.start();
+const { team } = sharedTeam({ size: 1, extra: 'slack: {enabled: true}' }, async () => {
   for (const userId of ['app', 'other']) {
     await team.call(team.root, 'CreateBot', { userId, roles: ['admin'] });
     tokens[userId] = (await team.call(team.root, 'CreateToken', { userId, name: 'slack' })).token;
   }
 });
-
-after(() => team.destroy());
 
 test("another's read overtakes the conversions that wait", async () => {
   await fill('costly', ['_ [] _ []\n'.repeat(12) + '*\n'.repeat(8000)]);

@@ -1,44 +1,41 @@
 // How Slack's API addresses channels and messages: names, timestamps and the ranges of history.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import { Team, bearer } from '../lib/accounts.mjs';
 import { runDaemon } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
 
 const MISSING = 'channel_not_found';
-const users = {};
 const tokens = {};
-let team;
 
-before(async () => {
-  team = await (
-    await Team.create({
-      size: 1,
-      auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
+const { team, users, call } = sharedTeam(
+  {
+    size: 1,
+    auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
     keeper: {channels: {"*": [manage]}}
     sender: {channels: {"*": [send]}}`,
-      extra: 'slack: {enabled: true}',
-    })
-  ).start();
-  users.boss = await team.join('boss', ['admin', 'maker', 'keeper']);
-  users.ann = await team.join('ann', ['maker']);
-  for (const [userId, role] of [
-    ['app', 'maker'],
-    ['other', 'maker'],
-    ['blind', 'sender'],
-  ]) {
-    await call('boss', 'CreateBot', { userId, roles: [role] });
-    tokens[userId] = (await call('boss', 'CreateToken', { name: 'slack', userId })).token;
-    users[userId] = bearer(tokens[userId]);
-  }
-});
-after(() => team?.destroy());
+    extra: 'slack: {enabled: true}',
+  },
+  async () => {
+    await team.join('boss', ['admin', 'maker', 'keeper']);
+    await team.join('ann', ['maker']);
+    for (const [userId, role] of [
+      ['app', 'maker'],
+      ['other', 'maker'],
+      ['blind', 'sender'],
+    ]) {
+      await call('boss', 'CreateBot', { userId, roles: [role] });
+      tokens[userId] = (await call('boss', 'CreateToken', { name: 'slack', userId })).token;
+      users[userId] = bearer(tokens[userId]);
+    }
+  },
+);
 
-const call = (who, method, request) => team.call(users[who], method, request);
 const slack = (method, args, as = 'app') => callSlack(team.cluster.nodes[0], tokens[as], method, args);
 const run = (caller, ...args) =>
   ctl([
@@ -267,7 +264,7 @@ test('pages begin at oldest unless there is a latest', async () => {
 
 test('history has neither interactions nor private answers', async () => {
   await call('boss', 'SetCommands', { botId: 'app', commands: [{ name: 'ship' }] });
-  users.cy = await team.join('cy', ['maker']);
+  await team.join('cy', ['maker']);
   const { channelId, sequence } = await call('cy', 'RunCommand', { channelId: 'a', name: 'ship', text: 'prod' });
   await call('cy', 'SendMessage', {
     channelId,

@@ -1,14 +1,14 @@
 // No event of Socket Mode is lost when a bot, its node or the leader fails.
 // Long: it waits for elections and for leases to pass.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, bearer } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { metric } from '../lib/prometheus.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { SlackSocket, textOf } from '../lib/slack_socket.mjs';
 
-let team;
 let cluster;
 let ann;
 
@@ -35,12 +35,10 @@ async function restart(node) {
   await cluster.ready(node);
 }
 
-before(async () => {
-  team = await (await Team.create({ extra: 'slack: {enabled: true}' })).start();
+const { team } = sharedTeam({ extra: 'slack: {enabled: true}' }, async () => {
   ({ cluster } = team);
   ann = await team.join('ann');
 });
-after(() => team.destroy());
 
 test('through kills of the bot, its node and the leader, each of 1,000 mentions arrives, and a repeat has the same id', async (t) => {
   const token = await addBot('steady');

@@ -1,24 +1,19 @@
 // Socket Mode with more unacknowledged events than a channel's list holds.
 // Long: it waits for three repeats.
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import { Team, bearer } from '../lib/accounts.mjs';
+import { describe, test } from 'node:test';
+import { bearer } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { metric } from '../lib/prometheus.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { SlackSocket, textOf } from '../lib/slack_socket.mjs';
 
 const LIST_MAX = 4000;
 const idsOf = (envelopes) => new Set(envelopes.map(({ payload }) => payload.event_id));
 
 describe('a full list', { concurrency: true }, () => {
-  let team;
-  let node;
-  before(async () => {
-    team = await (await Team.create({ size: 1, extra: 'slack: {enabled: true}' })).start();
-    [node] = team.cluster.nodes;
-  });
-  after(() => team?.destroy());
+  const { team } = sharedTeam({ size: 1, extra: 'slack: {enabled: true}' });
 
   /** Resolves once the bot has got "last", behind a full list of reactions. */
   async function flood(t, id, acks, hasMiddle = false) {
@@ -33,7 +28,7 @@ describe('a full list', { concurrency: true }, () => {
       });
     const targets = (await send(Array(LIST_MAX / 10).fill('target'))).results;
     const connect = async (options) => {
-      const socket = await SlackSocket.open(node, token, options);
+      const socket = await SlackSocket.open(team.node, token, options);
       t.after(() => socket.ws.terminate());
       return socket;
     };
@@ -67,14 +62,14 @@ describe('a full list', { concurrency: true }, () => {
 
   test('does not hold up a bot that ignores its events, which are counted and logged', async (t) => {
     const { socket } = await flood(t, 'picky', (envelope) => textOf(envelope) === 'last');
-    await node.process.event('slack_events_ignored', { bot: 'picky' });
-    assert.ok((await metric(node, 'raftogram_slack_events_ignored_total', team.root)) > 0);
+    await team.node.process.event('slack_events_ignored', { bot: 'picky' });
+    assert.ok((await metric(team.node, 'raftogram_slack_events_ignored_total', team.root)) > 0);
     assert.ok(socket.envelopes.some((envelope) => envelope.retry_attempt === 3));
   });
 
   test('drops at once what a bot has passed over', async (t) => {
     await flood(t, 'passing', (envelope) => textOf(envelope) === 'middle', true);
-    await node.process.event('slack_events_ignored', { bot: 'passing' });
+    await team.node.process.event('slack_events_ignored', { bot: 'passing' });
   });
 
   test('loses nothing for a bot that has stalled', async (t) => {

@@ -1,28 +1,26 @@
 // Socket Mode's events about members, and how often it sends an interaction.
 // Long: it waits for a repeat.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, bearer } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
 import { SlackSocket, kindOf } from '../lib/slack_socket.mjs';
 
-const users = {};
 const tokens = {};
 const never = () => false;
-let team;
 
-before(async () => {
-  team = await (
-    await Team.create({
-      size: 1,
-      auth: '    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create]}\n    narrow: {channels: {narrow: [read]}}',
-      extra: 'slack: {enabled: true}',
-    })
-  ).start();
-  for (const id of ['ann', 'bob']) users[id] = await team.join(id, ['keeper']);
-});
-after(() => team?.destroy());
+const { team, users } = sharedTeam(
+  {
+    size: 1,
+    auth: '    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create]}\n    narrow: {channels: {narrow: [read]}}',
+    extra: 'slack: {enabled: true}',
+  },
+  async () => {
+    for (const id of ['ann', 'bob']) await team.join(id, ['keeper']);
+  },
+);
 
 const call = (who, method, request) => team.call(users[who] ?? team.root, method, request);
 const nameOf = (id) => [...Object.keys(users), 'cy'].find((each) => slackId('U', each) === id);
@@ -141,7 +139,7 @@ test('new people, changed accounts and new public channels are events for subscr
   await call('root', 'SetRoles', { userId: 'narrow', roles: ['narrow'] });
   await (await connect(t, 'karma')).close();
   await subscribe('karma', 'team_join', 'user_change', 'channel_created');
-  users.dan = await team.join('dan', ['keeper']);
+  await team.join('dan', ['keeper']);
   await call('dan', 'SetProfile', { displayName: 'Søren' });
   await call('root', 'ImportUser', { sourceKey: 'u', userId: 'old', roles: ['keeper'] });
   await call('dan', 'CreatePrivateChannel', { name: 'secret' });

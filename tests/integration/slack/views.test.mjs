@@ -1,9 +1,10 @@
 // Modals, Homes and shortcuts: the app uses Slack's API, and the person our methods, both through a follower.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, textOf } from '../lib/conversations.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
 import { SlackSocket } from '../lib/slack_socket.mjs';
 
@@ -17,10 +18,7 @@ const FEATURES = {
     { callbackId: 'file', name: 'File', isForMessage: true },
   ],
 };
-const users = {};
 const tokens = {};
-let team;
-let node;
 let socket;
 
 const plain = (text) => ({ type: 'plain_text', text });
@@ -45,16 +43,17 @@ const modal = (title, more) => ({
 });
 const named = (a) => JSON.stringify({ name: { a } });
 
-const call = (who, method, request) => team.connect(node, users[who], method, request);
 const outcome = (...args) => outcomeOf(call(...args));
-const slack = (method, args, as = 'app') => callSlack(node, tokens[as], method, args);
+const slack = (method, args, as = 'app') => callSlack(team.follower, tokens[as], method, args);
 const errorOf = async (...args) => (await slack(...args)).error;
 const respond = (url, body) =>
   fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
 const lastOf = async (channelId) => (await call('ann', 'ReadHistory', { channelId, limit: 1000 })).messages.at(-1);
 const isInteraction = ({ type, payload }) => type !== 'events_api' || payload.event.type === 'app_home_opened';
 const connect = async () => {
-  socket = await SlackSocket.open(node, tokens.app, { acks: ({ payload }) => payload.type !== 'view_submission' });
+  socket = await SlackSocket.open(team.follower, tokens.app, {
+    acks: ({ payload }) => payload.type !== 'view_submission',
+  });
 };
 
 /** Calls a method as ann, and waits for its envelope. @param {string} method @param {object} request */
@@ -89,27 +88,25 @@ async function settled(trigger) {
 }
 const titles = async (trigger) => (await settled(trigger)).map(({ content }) => JSON.parse(content).title.text);
 
-before(async () => {
-  team = await (
-    await Team.create({
-      auth: '    person: {channels: {"*": [read, send, manage]}, conversations: [create]}',
-      extra: 'slack: {enabled: true}',
-    })
-  ).start();
-  [node] = team.cluster.followersOf(team.cluster.knownLeader);
-  users.root = team.root;
-  for (const id of ['ann', 'bob']) users[id] = await team.join(id, ['person']);
-  for (const userId of ['app', 'other']) {
-    await call('root', 'CreateBot', { userId, roles: ['person'] });
-    tokens[userId] = (await call('root', 'CreateToken', { name: 'slack', userId })).token;
-    users[userId] = bearer(tokens[userId]);
-  }
-  await call('root', 'CreateChannel', { channelId: 'hall' });
-  await call('root', 'SetCommands', { botId: 'app', commands: [{ name: 'go' }] });
-  await call('app', 'SetAppFeatures', { features: FEATURES });
-  await connect();
-});
-after(() => team?.destroy());
+const { team, users, call } = sharedTeam(
+  {
+    auth: '    person: {channels: {"*": [read, send, manage]}, conversations: [create]}',
+    extra: 'slack: {enabled: true}',
+    route: { to: 'follower', protocol: 'connect' },
+  },
+  async () => {
+    for (const id of ['ann', 'bob']) await team.join(id, ['person']);
+    for (const userId of ['app', 'other']) {
+      await call('root', 'CreateBot', { userId, roles: ['person'] });
+      tokens[userId] = (await call('root', 'CreateToken', { name: 'slack', userId })).token;
+      users[userId] = bearer(tokens[userId]);
+    }
+    await call('root', 'CreateChannel', { channelId: 'hall' });
+    await call('root', 'SetCommands', { botId: 'app', commands: [{ name: 'go' }] });
+    await call('app', 'SetAppFeatures', { features: FEATURES });
+    await connect();
+  },
+);
 
 test('an app gets only what it has declared', async () => {
   const { apps } = await call('ann', 'ListApps', {});
@@ -300,7 +297,7 @@ test("a message shortcut shows the current text, with the person's access", asyn
 
 test('a message shortcut that could never be delivered is refused', async () => {
   const { sequence } = await call('bob', 'SendMessage', { channelId: 'hall', payload: base64('hi') });
-  const withoutAccount = team.connect(node, team.operator, 'RunShortcut', {
+  const withoutAccount = team.connect(team.follower, team.operator, 'RunShortcut', {
     botId: 'app',
     callbackId: 'file',
     channelId: 'hall',
@@ -361,7 +358,7 @@ test('a form and the buttons of a private answer end with the channel in which t
   await call('root', 'CreateChannel', { channelId: 'annex' });
   await call('app', 'JoinChannel', { channelId: 'annex' });
   await call('ann', 'AddChannelMembers', { channelId: 'annex', userIds: ['bob'] });
-  users.cat = await team.join('cat', ['person']);
+  await team.join('cat', ['person']);
   const secret = (await call('ann', 'CreatePrivateChannel', { memberIds: ['cat'] })).channel.channelId;
   const openFrom = async (trigger) => {
     const content = JSON.stringify(modal('Form', { notify_on_close: true }));

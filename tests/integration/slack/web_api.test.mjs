@@ -1,17 +1,16 @@
 // Requests, errors, and the methods for identity, chat, reactions and pins, by plain HTTP.
 // Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { exchange } from '../lib/http.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { callSlack, slackId, tsOf } from '../lib/slack.mjs';
 
 const FORM = 'application/x-www-form-urlencoded';
 
-let team;
 let node; // a follower, if possible
 let plain; // has no slack.enabled
 let ann;
@@ -24,22 +23,21 @@ async function newBot(userId, roles) {
   return created.token;
 }
 
-before(async () => {
-  team = await (
-    await Team.create({
-      auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
+const { team } = sharedTeam(
+  {
+    auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
     sender: {channels: {"*": [send]}}
     keeper: {channels: {"*": [read, send, manage]}}`,
-      extra: ({ index }) => `slack: {enabled: ${index < 2}}\nlimits: {per_client: {bytes_per_day: 1MiB}}`,
-    })
-  ).start();
-  plain = team.cluster.nodes[2];
-  node = team.cluster.nodes.find((each) => each !== team.cluster.knownLeader);
-  ann = await team.join('ann', ['person', 'keeper']);
-  token = await newBot('helper', ['member']);
-  await team.call(team.root, 'SetCommands', { botId: 'helper' });
-});
-after(() => team?.destroy());
+    extra: ({ index }) => `slack: {enabled: ${index < 2}}\nlimits: {per_client: {bytes_per_day: 1MiB}}`,
+  },
+  async () => {
+    plain = team.cluster.nodes[2];
+    node = team.cluster.nodes.find((each) => each !== team.cluster.knownLeader);
+    ann = await team.join('ann', ['person', 'keeper']);
+    token = await newBot('helper', ['member']);
+    await team.call(team.root, 'SetCommands', { botId: 'helper' });
+  },
+);
 
 const slack = (method, args, as = token) => callSlack(node, as, method, args);
 const errorOf = async (...call) => (await slack(...call)).error;

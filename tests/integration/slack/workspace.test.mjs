@@ -2,12 +2,12 @@
 // Long: it waits for a scheduled message.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { test } from 'node:test';
 import { ROOT, until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { exchange } from '../lib/http.mjs';
 import { saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 import { SDK_TYPES, mismatches } from './sdk_types.mjs';
@@ -17,15 +17,13 @@ const PNG = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwA
 const BLOCKS = [{ type: 'section', block_id: 'b', text: { type: 'mrkdwn', text: '*Stand-up*' } }];
 const channel = slackId('C', 'a');
 const user = slackId('U', 'root');
-let team;
-let node;
 let token;
 
 const asRoot = (method, request) => team.call(team.root, method, request);
-const errorOf = async (method, args) => (await callSlack(node, token, method, args)).error;
+const errorOf = async (method, args) => (await callSlack(team.node, token, method, args)).error;
 
 async function slack(method, args, required = []) {
-  const response = await callSlack(node, token, method, args);
+  const response = await callSlack(team.node, token, method, args);
   assert.ok(response.ok, JSON.stringify(response));
   if (!SDK_TYPES.skip) assert.deepEqual(mismatches(method, response, required), []);
   return response;
@@ -36,17 +34,16 @@ function app({ cluster, root }, args, code = 0) {
   return ctl(['-addr', cluster.nodes[0].grpc, '-timeout', '30s', '-token-file', file, 'app', ...args], { code });
 }
 
-before(async () => {
-  team = await Team.create({
+const { team } = sharedTeam(
+  {
     size: 1,
     extra: 'slack: {enabled: true}',
     auth: '    bot: {channels: {"*": [read, send]}}\n    sender: {channels: {"*": [send]}}',
-  });
-  await team.start();
-  [node] = team.cluster.nodes;
-  ({ token } = JSON.parse((await app(team, ['add', 'helper', '-o', 'json'])).stdout));
-});
-after(() => team?.destroy());
+  },
+  async () => {
+    ({ token } = JSON.parse((await app(team, ['add', 'helper', '-o', 'json'])).stdout));
+  },
+);
 
 test('a manifest adds a whole app or none, and a changed one updates it', async () => {
   const features = async (id) => (await asRoot('ListApps')).apps.find(({ botId }) => botId === id).features;
@@ -95,11 +92,11 @@ test('a manifest adds a whole app or none, and a changed one updates it', async 
 
 test('a person is active while they are connected', async (t) => {
   assert.equal((await slack('users.getPresence', { user })).presence, 'away');
-  const { socket } = await WsClient.open(node.http, { headers: team.root });
+  const { socket } = await WsClient.open(team.node.http, { headers: team.root });
   t.after(() => socket.terminate());
   await until(
     'the presence',
-    async () => (await callSlack(node, token, 'users.getPresence', { user })).presence === 'active',
+    async () => (await callSlack(team.node, token, 'users.getPresence', { user })).presence === 'active',
   );
   assert.equal(await errorOf('users.getPresence', { user: slackId('U', 'nobody') }), 'user_not_found');
 });
@@ -127,8 +124,11 @@ test('a profile has a picture and a time zone, and a response has scopes', async
   );
   assert.deepEqual((await slack('users.profile.get', { user })).profile, found.profile);
   assert.equal(await errorOf('users.profile.get', { user: 'U0123456789' }), 'user_not_found');
-  assert.match((await exchange(node, '/slack/api/auth.test', { headers })).headers['x-oauth-scopes'], /,chat:write,/);
-  assert.equal((await exchange(node, '/slack/api/auth.test')).headers['x-oauth-scopes'], undefined);
+  assert.match(
+    (await exchange(team.node, '/slack/api/auth.test', { headers })).headers['x-oauth-scopes'],
+    /,chat:write,/,
+  );
+  assert.equal((await exchange(team.node, '/slack/api/auth.test')).headers['x-oauth-scopes'], undefined);
 });
 
 test('each group is found among those with similar ids', async () => {
@@ -214,7 +214,7 @@ test('scheduled messages are listed, deleted, and sent with their blocks', async
   );
   const reply = await until(
     'the reply',
-    async () => (await callSlack(node, token, 'conversations.replies', { channel, ts })).messages[1],
+    async () => (await callSlack(team.node, token, 'conversations.replies', { channel, ts })).messages[1],
     { every: 200 },
   );
   assert.deepEqual([reply.text, reply.blocks], ['due', BLOCKS]);

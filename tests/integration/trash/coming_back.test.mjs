@@ -2,38 +2,34 @@
 // Long: it fills a trash, and waits for a channel's time there to end.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { describe, test } from 'node:test';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { Cluster, runDaemon, until } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { call as post } from '../lib/http.mjs';
 import { saveSecret } from '../lib/logins.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const ABSENT = 'NOT_FOUND CHANNEL_NOT_FOUND';
 const TRASH_OWN_MAX = 1000;
 const idsOf = ({ channels }) => channels.map((item) => (item.channel ?? item).channelId);
 
 describe('with accounts', () => {
-  const users = {};
-  let team;
-  let node;
-  const call = (who, method, request = {}) => team.grpc(node, users[who], method, request, { isSteady: true });
   const open = async (who) => (await call(who, 'CreatePrivateChannel', { name: 'secret' })).channel.channelId;
 
-  before(async () => {
-    team = await Team.create({
+  const { team, call } = sharedTeam(
+    {
       size: 1,
       auth: `    maker: {channels: {"*": [read, send]}, conversations: [create]}
     keeper: {channels: {"*": [read, send, create, manage]}, conversations: [manage]}`,
-    });
-    await team.start();
-    [node] = team.cluster.nodes;
-    users.root = team.root;
-    for (const who of ['ann', 'bob']) users[who] = await team.join(who, ['maker']);
-    users.max = await team.join('max', ['keeper']);
-  });
-  after(() => team.destroy());
+      route: { to: 'leader', isSteady: true },
+    },
+    async () => {
+      for (const who of ['ann', 'bob']) await team.join(who, ['maker']);
+      await team.join('max', ['keeper']);
+    },
+  );
 
   test('a private channel goes to the trash with its last member, who can restore it', async () => {
     const channelId = await open('ann');
@@ -58,7 +54,7 @@ describe('with accounts', () => {
   });
 
   test('an erasure deletes the channel of which the person was the last member', async () => {
-    users.eve = await team.join('eve', ['maker']);
+    await team.join('eve', ['maker']);
     const [kept, left] = [await open('eve'), await open('eve')];
     await call('eve', 'RemoveChannelMember', { channelId: left });
     assert.deepEqual(idsOf(await call('max', 'ListTrash')), [left]);
@@ -76,10 +72,10 @@ describe('with accounts', () => {
       if (channelId === 'first') await call('max', 'TrashChannel', { channelId });
     }
     const joinedOf = async (who) => idsOf(await call(who, 'ListChannels', { joinedOnly: true }));
-    users.cy = await team.join('cy', ['maker']);
+    await team.join('cy', ['maker']);
     assert.deepEqual(await joinedOf('cy'), ['second']);
     assert.equal((await call('max', 'RestoreChannel', { channelId: 'first' })).channel.isDefault, true);
-    users.di = await team.join('di', ['maker']);
+    await team.join('di', ['maker']);
     for (const who of ['cy', 'di']) assert.deepEqual(await joinedOf(who), ['first', 'second'], who);
   });
 
@@ -96,7 +92,7 @@ describe('with accounts', () => {
   test('the records of all this are consistent', async () => {
     const backup = join(team.cluster.dir, 'backup');
     const token = saveSecret(team.cluster.dir, 'token', team.operator.authorization.slice('Bearer '.length));
-    await ctl(['-addr', node.grpc, '-token-file', token, 'backup', 'save', backup]);
+    await ctl(['-addr', team.node.grpc, '-token-file', token, 'backup', 'save', backup]);
     await ctl(['backup', 'verify', backup]);
   });
 });

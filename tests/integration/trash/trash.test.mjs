@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, test } from 'node:test';
 import { promisify } from 'node:util';
-import { Team, outcomeOf } from '../lib/accounts.mjs';
+import { outcomeOf } from '../lib/accounts.mjs';
 import { DAY_MS } from '../lib/clock.mjs';
 import { BUILD, ROOT, until } from '../lib/cluster.mjs';
 import { base64, openStream } from '../lib/conversations.mjs';
@@ -16,44 +16,35 @@ import { exchange } from '../lib/http.mjs';
 import { IrcClient } from '../lib/irc.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 import { callTool } from '../lib/mcp.mjs';
+import { sharedTeam } from '../lib/shared_team.mjs';
 
 const ABSENT = 'NOT_FOUND CHANNEL_NOT_FOUND';
 const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
 const ROLES = { ann: 'maker', bob: 'maker', cy: 'maker', max: 'keeper', pat: 'part', otto: 'outsider' };
-const users = {};
-let team;
-let follower;
-let receiver;
 
-before(async () => {
-  receiver = await HookReceiver.start();
-  team = await (
-    await Team.create({
-      irc: true,
-      extra: `mcp: {enabled: true}
+const receiver = await HookReceiver.start();
+const { team, users, call, say } = sharedTeam(
+  {
+    irc: true,
+    extra: `mcp: {enabled: true}
 search: {enabled: true}
 files: {quota: 1MiB}
 webhooks: {allowed_hosts: ["${receiver.host}"]}`,
-      auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
+    auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
     keeper: {channels: {"*": [read, send, create, manage, moderate]}, conversations: [manage]}
     part: {channels: {"list-b*": [manage], "list-d": [manage]}}
     outsider: {channels: {"elsewhere": [read]}}`,
-    })
-  ).start();
-  users.root = team.root;
-  for (const [who, role] of Object.entries(ROLES)) users[who] = await team.join(who, [role]);
-  follower = team.cluster.nodes.find((node) => node !== team.cluster.knownLeader);
-});
-after(async () => {
-  await team.destroy();
-  receiver.close();
-});
+    route: { to: 'follower', isSteady: true },
+  },
+  async () => {
+    for (const [who, role] of Object.entries(ROLES)) await team.join(who, [role]);
+  },
+);
+after(() => receiver.close());
 
-const call = (who, method, request) => team.grpc(follower, users[who], method, request, { isSteady: true });
 const outcome = (who, method, channelId) => outcomeOf(call(who, method, { channelId }));
 const trash = (who, channelId) => call(who, 'TrashChannel', { channelId });
 const restore = (who, channelId) => call(who, 'RestoreChannel', { channelId });
-const say = (who, channelId, text, more) => call(who, 'SendMessage', { channelId, payload: base64(text), ...more });
 const create = async (channelId, who = 'ann') => (await call(who, 'CreateChannel', { channelId })).channelId;
 const open = async (who, ...memberIds) =>
   (await call(who, 'CreatePrivateChannel', { name: 'secret', memberIds })).channel.channelId;
@@ -61,7 +52,7 @@ const idsOf = ({ channels }) => channels.map((item) => (item.channel ?? item).ch
 const listed = async (who, request = {}) => idsOf(await call(who, 'ListTrash', request));
 const postText = async (path, text) =>
   (
-    await exchange(follower, path, {
+    await exchange(team.follower, path, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ text }),
@@ -70,7 +61,7 @@ const postText = async (path, text) =>
 const tokenOf = (who) => users[who].authorization.slice('Bearer '.length);
 
 async function stream(t, who, method, request, protocol = 'grpc') {
-  const opened = await openStream(team, protocol, follower, users[who], method, request);
+  const opened = await openStream(team, protocol, team.follower, users[who], method, request);
   t.after(() => opened.close());
   return opened;
 }
@@ -85,7 +76,7 @@ for (const [kind, make] of Object.entries(KINDS)) {
   test(`a ${kind} channel in the trash is absent in every method, and a restore brings all of it back`, async () => {
     const channelId = await make('absent');
     const word = `${kind}word`;
-    const { fileId } = await upload(follower, channelId, 'contents', { headers: users.ann });
+    const { fileId } = await upload(team.follower, channelId, 'contents', { headers: users.ann });
     const first = { clientMessageId: 'first', fileIds: [fileId], mentioned: { userIds: ['bob'] } };
     await say('ann', channelId, word, first);
     await say('bob', channelId, 'reply', { targetSequence: 1, inThread: true });
@@ -140,13 +131,13 @@ for (const [kind, make] of Object.entries(KINDS)) {
     for (const [method, request] of Object.entries(requests)) {
       assert.equal(await outcomeOf(call('ann', method, { channelId, ...request })), ABSENT, method);
     }
-    assert.equal((await download(follower, fileId, users.ann)).status, 404);
-    assert.equal((await post(follower, channelId, 'more', { headers: users.ann })).status, 404);
-    assert.equal(await outcomeOf(callTool(follower, users.bob, 'list_members', { channelId })), ABSENT);
+    assert.equal((await download(team.follower, fileId, users.ann)).status, 404);
+    assert.equal((await post(team.follower, channelId, 'more', { headers: users.ann })).status, 404);
+    assert.equal(await outcomeOf(callTool(team.follower, users.bob, 'list_members', { channelId })), ABSENT);
 
     assert.equal((await restore('max', channelId)).channel.channelId, channelId);
     assert.deepEqual([await view(), await contents()], [whole, wholeContents]);
-    assert.equal(String((await download(follower, fileId, users.bob)).bytes), 'contents');
+    assert.equal(String((await download(team.follower, fileId, users.bob)).bytes), 'contents');
     assert.equal((await say('ann', channelId, word, first)).deduplicated, true);
   });
 
@@ -171,7 +162,7 @@ for (const [kind, make] of Object.entries(KINDS)) {
       ['grpc', 'ws'].map((protocol) => stream(t, 'bob', 'Subscribe', { channelId }, protocol)),
     );
     await Promise.all(subscriptions.map((one) => one.until('the message', () => one.messages.length > 0)));
-    const irc = new IrcClient(follower.irc);
+    const irc = new IrcClient(team.follower.irc);
     t.after(() => irc.close());
     await irc.register('bob', { pass: tokenOf('bob') });
     irc.send(`JOIN #${channelId}`);
@@ -390,7 +381,7 @@ test('hooks pause, and lose or repeat nothing after a restore', async () => {
 });
 
 test('an erasure goes on in the trash, and the next owner can restore', async () => {
-  users.eve = await team.join('eve', ['maker']);
+  await team.join('eve', ['maker']);
   const [shared, alone, square] = [await open('eve', 'bob'), await open('eve'), await create('square', 'eve')];
   for (const channelId of [shared, alone, square]) {
     await say('eve', channelId, 'erasedword');
@@ -431,7 +422,7 @@ test('an import skips a channel in the trash', async () => {
 test('raftogramctl trashes, lists and restores, and on a terminal asks before it deletes', async () => {
   const flags = [
     '-addr',
-    follower.grpc,
+    team.follower.grpc,
     '-timeout',
     '40s',
     '-token-file',
