@@ -10,7 +10,7 @@ import { fromAccountMenu } from '../lib/sidebar.mjs';
 import { PASSWORD } from '../lib/team.mjs';
 
 const scene = office();
-const call = (method, request = {}) => scene.root.call(method, request, RETRY);
+const { call } = scene;
 const invite = async (request) => (await call('CreateInvite', request)).code;
 const channelsOf = async (id) => (await call('ListGroups')).groups.find(({ groupId }) => groupId === id).channelIds;
 

@@ -7,7 +7,7 @@ import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 
 const scene = office();
-const call = (method, params = {}) => scene.root.call(method, params, RETRY);
+const { call } = scene;
 const hashOf = (page) => new URL(page.url()).hash;
 
 test('a group, a hold, a channel and an app survive a reload, and Back leads to their list', async () => {

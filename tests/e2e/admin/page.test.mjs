@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { adminLink, openAdmin } from '../lib/admin.mjs';
-import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
+import { interceptCalls, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 
 const scene = office();
-const call = (method, params = {}) => scene.root.call(method, params, RETRY);
+const { call } = scene;
 const listed = (page) => page.locator('#people tbody tr').evaluateAll((rows) => rows.map(({ dataset }) => dataset.key));
 const accountOf = async (userId) => (await call('GetUsers', { userIds: [userId] })).users[0];
 const hashOf = (page) => new URL(page.url()).hash;

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { PHONE } from '../lib/demo.mjs';
 import { openDetails } from '../lib/details.mjs';
-import { RETRY, office, see } from '../lib/office.mjs';
+import { office, see } from '../lib/office.mjs';
 
 const scene = office();
 
@@ -13,7 +13,7 @@ const scene = office();
 async function openChannel(channelId, client = scene.ann) {
   await scene.channel(channelId);
   const { sequence } = await scene.root.send({ channelId, text: 'the plan, @ann' });
-  await scene.root.call('SetPinned', { channelId, sequence, isPinned: true }, RETRY);
+  await scene.call('SetPinned', { channelId, sequence, isPinned: true });
   const page = await scene.open(client, '', { viewport: PHONE, hasTouch: true, isMobile: true });
   await page.addInitScript(() => delete window.CloseWatcher);
   await page.reload();

@@ -13,10 +13,7 @@ const FORBIDDEN = { code: 7, data: { reason: 'FORBIDDEN' } };
 
 /** The first send gets the error `first`, or else no response. The others are refused. */
 async function openRefusing(userId, first) {
-  const person = await scene.team.register(
-    (await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code,
-    userId,
-  );
+  const person = await scene.team.register((await scene.call('CreateInvite', { roles: ['member'] })).code, userId);
   await person.call('JoinChannel', { channelId: 'general' }, RETRY);
   await person.call('SendMessage', { channelId: 'general', text: `${userId} is here` }, RETRY);
   const page = await scene.open(person, '#general');
@@ -91,11 +88,11 @@ test('whoever loses a channel during an attempt is told that the text may have a
   const page = await openRefusing('hal');
   const {
     channel: { channelId },
-  } = await scene.root.call('CreatePrivateChannel', { name: 'Plans', memberIds: ['hal'] }, RETRY);
+  } = await scene.call('CreatePrivateChannel', { name: 'Plans', memberIds: ['hal'] });
   await page.getByRole('link', { name: 'Plans' }).click();
   await write(page);
   await until('the attempt', () => page.attempts === 1);
-  await scene.root.call('RemoveChannelMember', { channelId, userId: 'hal' }, RETRY);
+  await scene.call('RemoveChannelMember', { channelId, userId: 'hal' });
   await see(page, 'body', 'you had unsent text in it. Some of it may have arrived after all.');
 });
 

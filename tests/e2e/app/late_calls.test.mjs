@@ -27,7 +27,7 @@ async function open(client, address) {
 
 // Resolves to a page that is offline in a conversation with a new colleague.
 async function startDirect(userId, text = '') {
-  const { code } = await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY);
+  const { code } = await scene.call('CreateInvite', { roles: ['member'] });
   await (await scene.team.register(code, userId, `Dr ${userId}`)).send({ channelId: 'general', text: 'hello' });
   const page = await open(scene.ann, '#general');
   await see(page, '#messages', `Dr ${userId}`);
@@ -78,7 +78,7 @@ test('a call that cannot be undone asks again after a long wait', async () => {
 });
 
 test('so does the release of a hold, which reads the hold first', async () => {
-  await scene.root.call('SetHold', { holdId: 'case', channelIds: ['general'] }, RETRY);
+  await scene.call('SetHold', { holdId: 'case', channelIds: ['general'] });
   const page = await open(scene.root, '#general');
   await page.setViewportSize({ width: 1280, height: 720 });
   await openAdmin(page, 'Holds');
@@ -90,7 +90,7 @@ test('so does the release of a hold, which reads the hold first', async () => {
   await page.clock.fastForward('03:00:00');
   await page.reconnect();
   await see(page, '#confirm-dialog', 'It had to wait');
-  const holds = async () => (await scene.root.call('ListHolds', {}, RETRY)).holds;
+  const holds = async () => (await scene.call('ListHolds')).holds;
   assert.equal((await holds()).length, 1);
   await press(page, 'Continue', '#confirm-dialog');
   await until('the release', async () => (await holds()).length === 0);
@@ -151,7 +151,7 @@ test('the login screen also cancels a call that has lost its connection after th
 });
 
 test('what waits at a logout is never sent, by any tab', async () => {
-  const { code } = await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY);
+  const { code } = await scene.call('CreateInvite', { roles: ['member'] });
   const leo = await scene.team.register(code, 'leo');
   await leo.call('JoinChannel', { channelId: 'general' }, RETRY);
   const page = await open(leo, '#general');
@@ -237,8 +237,8 @@ test('a late invitation to a public channel asks again, in a tab that is seen', 
 });
 
 test('a bot’s command in an unstarted conversation keeps its text until it has run', async () => {
-  await scene.root.call('CreateBot', { userId: 'robot', roles: ['member'] }, RETRY);
-  await scene.root.call('SetCommands', { botId: 'robot', commands: [{ name: 'deploy' }] }, RETRY);
+  await scene.call('CreateBot', { userId: 'robot', roles: ['member'] });
+  await scene.call('SetCommands', { botId: 'robot', commands: [{ name: 'deploy' }] });
   const page = await startDirect('dan');
   await say(page, '/deploy now');
   await see(page, '#send-alerts', 'Waiting for a connection');

@@ -137,7 +137,7 @@ test('"Notify me" says if notifications need an open tab', async () => {
 
 test('what is done or opened without a connection ends as it would have with one', async () => {
   for (const channelId of ['old', 'doomed']) await scene.channel(channelId);
-  await scene.root.call('CreateChannel', { channelId: 'new' }, RETRY);
+  await scene.call('CreateChannel', { channelId: 'new' });
   await scene.bob.send({ channelId: 'ops', text: '@ann in a thread', targetSequence: 1, inThread: true });
   const [bob, root] = await Promise.all([scene.bob, scene.root].map(directOf));
   const page = await open('#new');
@@ -211,7 +211,7 @@ test('what is done or opened without a connection ends as it would have with one
   await page.cut();
   for (const [act, shows] of Object.values(ACTIONS)) await act().then(shows);
   await page.click(link('general'));
-  await scene.root.call('DeleteChannel', { channelId: 'doomed' }, RETRY);
+  await scene.call('DeleteChannel', { channelId: 'doomed' });
   await scene.bob.send({ channelId: bob, text: 'still there?' });
   await scene.bob.send({ channelId: 'ops', text: '@ann unseen' });
   await page.reload();
@@ -247,7 +247,7 @@ const openAccount = (page, name) =>
     .then(() => page.getByRole('tab', { name }).click());
 
 test('a conversation that is started without a connection gets its first message once, or keeps it and says why not', async () => {
-  const { code } = await scene.root.call('CreateInvite', { roles: ['member'], maxUses: 2 }, RETRY);
+  const { code } = await scene.call('CreateInvite', { roles: ['member'], maxUses: 2 });
   for (const userId of ['cat', 'dan'])
     await (await scene.team.register(code, userId)).send({ channelId: 'general', text: `I am ${userId}` });
   const page = await open('#general', PHONE);
@@ -267,8 +267,8 @@ test('a conversation that is started without a connection gets its first message
   await say(page, 'from the tunnel');
   await page.fill('#composer-text', 'and a draft');
   await see(page, '#outbox', 'Waiting for a connection');
-  await scene.root.call('SetGuest', { userId: 'ann', isGuest: true }, RETRY); // who shares no channel with dan
-  await scene.root.call('AddChannelMembers', { channelId: 'general', userIds: ['ann', 'cat'] }, RETRY);
+  await scene.call('SetGuest', { userId: 'ann', isGuest: true }); // who shares no channel with dan
+  await scene.call('AddChannelMembers', { channelId: 'general', userIds: ['ann', 'cat'] });
   await page.reload();
   await see(page, '#outbox', 'from the tunnel');
   await shot(page, 'tunnel-direct');
@@ -287,7 +287,7 @@ test('a conversation that is started without a connection gets its first message
   await page.click('#sidebar a:has-text("dan")');
   await see(page, '#outbox', /are you there[^]*Not sent\. /);
   await shot(page, 'tunnel-refused');
-  await scene.root.call('SetGuest', { userId: 'ann', isGuest: false }, RETRY);
+  await scene.call('SetGuest', { userId: 'ann', isGuest: false });
   await press(page, 'Retry', '#outbox');
   await see(page, '#messages', 'are you there');
 });
@@ -354,8 +354,8 @@ test('settings and shared changes outlast the app, and spare what was changed me
 });
 
 test('any other call waits visibly, can be cancelled, runs once, and is reported if the app ends', async () => {
-  await scene.root.call('CreateBot', { userId: 'robot', roles: ['member'] }, RETRY);
-  await scene.root.call('SetCommands', { botId: 'robot', commands: [{ name: 'deploy' }] }, RETRY);
+  await scene.call('CreateBot', { userId: 'robot', roles: ['member'] });
+  await scene.call('SetCommands', { botId: 'robot', commands: [{ name: 'deploy' }] });
   const page = await open('', PHONE);
   await page.click('#new-channel-button');
   await page.fill('#channel-name', 'tunnel');
@@ -382,7 +382,7 @@ test('any other call waits visibly, can be cancelled, runs once, and is reported
   await see(page, '#conversation', 'Waiting for robot');
   assert.equal((await historyOf((await ask('OpenDirect', { userIds: ['robot'] })).channel.channelId)).length, 1);
 
-  const { token } = await scene.root.call('CreateToken', { userId: 'robot', name: 'test' }, RETRY);
+  const { token } = await scene.call('CreateToken', { userId: 'robot', name: 'test' });
   const body = JSON.stringify({
     channelId: 'bridge',
     text: 'Deploy?',

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openAdmin } from '../lib/admin.mjs';
-import { RETRY, office, see } from '../lib/office.mjs';
+import { office, see } from '../lib/office.mjs';
 
 const scene = office();
 
@@ -19,7 +19,7 @@ async function clickTwice(control, between) {
 }
 
 test('a double click on Archive archives, and does nothing else', async () => {
-  await scene.root.call('CreateChannel', { channelId: 'old' }, RETRY);
+  await scene.call('CreateChannel', { channelId: 'old' });
   const page = await scene.open(scene.root, '#general');
   await openAdmin(page, 'Channels');
   await page.click('#admin-channels [data-key=old] button');
@@ -108,8 +108,8 @@ test('a quick run of clicks on "More unread" takes each of them', async () => {
 
 test('a bot’s button takes the next click of a run once the bot has turned the page', async () => {
   await scene.channel('pages');
-  await scene.root.call('CreateBot', { userId: 'pager', roles: ['bot'] }, RETRY);
-  const { token } = await scene.root.call('CreateToken', { userId: 'pager', name: 'test' }, RETRY);
+  await scene.call('CreateBot', { userId: 'pager', roles: ['bot'] });
+  const { token } = await scene.call('CreateToken', { userId: 'pager', name: 'test' });
   const bot = scene.team.connect({ getToken: () => token });
   const buttons = [
     { actionId: 'next', label: 'Next' },

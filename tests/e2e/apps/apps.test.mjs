@@ -198,7 +198,7 @@ test('buttons follow the latest edit in the channel, a thread and the pins, and 
     text: 'Ready for production',
     buttons: APPROVAL,
   });
-  await scene.root.call('SetPinned', { channelId: 'ops', sequence, isPinned: true }, RETRY);
+  await scene.call('SetPinned', { channelId: 'ops', sequence, isPinned: true });
   const page = await scene.open(scene.bob, `#ops/${sequence}/thread`);
   for (const list of ['#messages', '#thread-messages']) {
     await see(page, `${list} .button.primary`, 'Approve');
@@ -232,7 +232,7 @@ test('buttons follow the latest edit in the channel, a thread and the pins, and 
   await openDetails(page, 'Pins');
   await see(page, '#pin-list .button.primary', 'Approve');
   await checkScreen(page, 'apps-pins', '#pin-list');
-  await scene.root.call('ArchiveChannel', { channelId: 'ops', isArchived: true }, RETRY);
+  await scene.call('ArchiveChannel', { channelId: 'ops', isArchived: true });
   await page.locator('#messages .button.primary:disabled').waitFor();
 });
 

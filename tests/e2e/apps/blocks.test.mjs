@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FIELDS, REPORT, actions, addApp, button, input, option, plain, section } from '../lib/block_kit.mjs';
-import { RETRY, office, press, see } from '../lib/office.mjs';
+import { office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 
 const scene = office();
@@ -120,7 +120,7 @@ test('elements stand in their rows, ask their confirm, and keep what is typed th
   await see(page, '.blocks', 'Closing soon');
   await page.keyboard.type('Oh, \n');
   assert.match((await app.next('element')).details, /Oh, just tea/);
-  await scene.root.call('ArchiveChannel', { channelId: 'lunch', isArchived: true }, RETRY);
+  await scene.call('ArchiveChannel', { channelId: 'lunch', isArchived: true });
   await see(page, '.blocks input:disabled');
 });
 

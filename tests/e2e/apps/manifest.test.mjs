@@ -81,5 +81,5 @@ test('an app with only commands and chat:write gets the role sender', async () =
   await checkScreen(page, 'apps-sender', '#admin-page');
   await press(page, 'Add app');
   await see(page, '.app-preload');
-  assert.deepEqual((await scene.root.call('GetUsers', { userIds: ['lunch'] }, RETRY)).users[0].roles, ['sender']);
+  assert.deepEqual((await scene.call('GetUsers', { userIds: ['lunch'] })).users[0].roles, ['sender']);
 });

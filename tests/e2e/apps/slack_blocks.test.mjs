@@ -8,7 +8,7 @@ import { SlackSocket } from '../../integration/lib/slack_socket.mjs';
 import { button, input, mrkdwn, plain, section } from '../lib/block_kit.mjs';
 import { say } from '../lib/browser.mjs';
 import { PHONE } from '../lib/demo.mjs';
-import { RETRY, office, press, see } from '../lib/office.mjs';
+import { office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 
 const scene = office();
@@ -22,9 +22,9 @@ async function slack(method, args) {
 
 async function enter(t, channel) {
   if (!token) {
-    await scene.root.call('CreateBot', { userId: 'desk', roles: ['bot'] }, RETRY);
-    await scene.root.call('SetCommands', { botId: 'desk', commands: [{ name: 'ticket' }] }, RETRY);
-    ({ token } = await scene.root.call('CreateToken', { userId: 'desk', name: 'app' }, RETRY));
+    await scene.call('CreateBot', { userId: 'desk', roles: ['bot'] });
+    await scene.call('SetCommands', { botId: 'desk', commands: [{ name: 'ticket' }] });
+    ({ token } = await scene.call('CreateToken', { userId: 'desk', name: 'app' }));
   }
   await scene.channel(channel);
   const socket = await SlackSocket.open(scene.team.cluster.nodes[0], token);
@@ -99,7 +99,7 @@ test('an image by slack_file is shown once, and only to those who may read the f
 
 test("a webhook's attachments have bars in their colors", async (t) => {
   const { page } = await enter(t, 'builds');
-  const { path } = await scene.root.call('CreateIncomingHook', { channelId: 'builds', name: 'CI' }, RETRY);
+  const { path } = await scene.call('CreateIncomingHook', { channelId: 'builds', name: 'CI' });
   const attachments = [
     { color: 'danger', text: 'Build 7 *failed*\non main' },
     { color: 'good', text: '```\nok\n```' },

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openDetails } from '../lib/details.mjs';
-import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
+import { interceptCalls, office, press, see } from '../lib/office.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
 
 const scene = office();
-const call = (method, params = {}) => scene.root.call(method, params, RETRY);
+const { call } = scene;
 
 test('a new channel with the id of another neither opens that one nor makes it a default', async () => {
   await call('CreateChannel', { channelId: 'c', name: 'C++' });

@@ -88,7 +88,7 @@ test('the list leads to each draft, discards in all tabs, undoes that, and keeps
   await other.close();
 
   await scene.bob.send({ channelId: 'plans', kind: 'DELETE', targetSequence: 1 });
-  await scene.root.call('DeleteChannel', { channelId: 'doomed' }, RETRY);
+  await scene.call('DeleteChannel', { channelId: 'doomed' });
   await page.reload();
   await press(page, 'Dismiss', '#send-alerts p:has-text("no longer available")');
   await page.click('#drafts-button');

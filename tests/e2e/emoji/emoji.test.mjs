@@ -6,15 +6,14 @@ import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { blackPng, blinkingGif, png } from '../../integration/lib/images.mjs';
 import { findings } from '../lib/axe.mjs';
-import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
+import { interceptCalls, office, press, see } from '../lib/office.mjs';
 
 const scene = office();
 const add = (name, content) =>
-  scene.root.call(
-    'SetEmoji',
-    { name, ...(typeof content === 'string' ? { aliasOf: content } : { image: content.toString('base64') }) },
-    RETRY,
-  );
+  scene.call('SetEmoji', {
+    name,
+    ...(typeof content === 'string' ? { aliasOf: content } : { image: content.toString('base64') }),
+  });
 const image = (page, within, name) => page.locator(`${within} img[alt=":${name}:"]`).first();
 const returnTo = (page) => page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
 
@@ -55,7 +54,7 @@ test('a page loads only what it shows, in its final place, and follows changes a
   await scene.ann.send({ channelId: 'general', kind: 'REACTION', targetSequence: sequence, text: `:${long}:` });
   await image(page, '.reaction', long).waitFor();
   await add('later', blackPng(8, 8));
-  await scene.root.call('DeleteEmoji', { name: long }, RETRY);
+  await scene.call('DeleteEmoji', { name: long });
   await returnTo(page);
   await image(page, '#messages', 'later').waitFor();
   await page.locator('.reaction', { hasText: `:${long}:` }).click();
@@ -185,7 +184,7 @@ test('a word between colons keeps its italics unless there is such an emoji', as
   const page = await scene.open(scene.ann, '#italics');
   await image(page, '#messages', '_real_').waitFor();
   assert.deepEqual(await page.locator('#messages em').allTextContents(), ['word', 'see :this']);
-  await scene.root.call('DeleteEmoji', { name: '_real_' }, RETRY);
+  await scene.call('DeleteEmoji', { name: '_real_' });
   await returnTo(page);
   await see(page, '#messages .text', ':word: :real: :__init__:');
 });

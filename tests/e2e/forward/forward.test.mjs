@@ -92,7 +92,7 @@ test('a phone forwards to a new conversation without a connection, and an open c
   await see(page, '.link-preview', 'we move on Monday');
   const {
     channel: { channelId },
-  } = await scene.root.call('MakeChannelPrivate', { channelId: 'news' }, RETRY);
+  } = await scene.call('MakeChannelPrivate', { channelId: 'news' });
   await see(page, `.link-preview[href^="#${channelId}"]`);
 });
 

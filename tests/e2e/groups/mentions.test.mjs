@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from '../lib/axe.mjs';
-import { RETRY, interceptCalls, office, see } from '../lib/office.mjs';
+import { interceptCalls, office, see } from '../lib/office.mjs';
 
 const scene = office();
 
 test('a group is completed, sent, highlighted for its members only, and shows who is in it', async () => {
-  await scene.root.call('SetGroup', { groupId: 'oncall', name: 'Night shift', memberIds: ['bob', 'root'] }, RETRY);
-  await scene.root.call('SetGroup', { groupId: 'sales', memberIds: ['ann'] }, RETRY);
+  await scene.call('SetGroup', { groupId: 'oncall', name: 'Night shift', memberIds: ['bob', 'root'] });
+  await scene.call('SetGroup', { groupId: 'sales', memberIds: ['ann'] });
   await scene.root.send({ channelId: 'general', text: 'hello' });
   const [writer, member] = await Promise.all([scene.open(scene.ann, '#general'), scene.open(scene.bob, '#general')]);
   const calls = [];
@@ -29,7 +29,7 @@ test('a group is completed, sent, highlighted for its members only, and shows wh
     calls.map(({ limit }) => limit),
     [1],
   );
-  const { messages } = await scene.root.call('ReadHistory', { channelId: 'general' }, RETRY);
+  const { messages } = await scene.call('ReadHistory', { channelId: 'general' });
   assert.deepEqual(messages.at(-1).mentioned.groupIds, ['oncall']);
 
   await scene.root.send({ channelId: 'general', text: 'numbers, @sales', mentioned: { groupIds: ['sales'] } });

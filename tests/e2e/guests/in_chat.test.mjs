@@ -12,7 +12,7 @@ import { find } from '../lib/sidebar.mjs';
 const scene = office();
 
 test('a guest is added after a warning, is labelled, is offered only what works, and is warned before leaving', async () => {
-  const { code } = await scene.root.call('CreateInvite', { isGuest: true }, RETRY);
+  const { code } = await scene.call('CreateInvite', { isGuest: true });
   const gus = await scene.team.register(code, 'gus', 'Gus');
   await scene.bob.call('SetProfile', { displayName: 'Bob (guest)' }, RETRY);
   await scene.bob.send({ channelId: 'general', text: 'earlier words' });
@@ -52,23 +52,23 @@ test('a guest is added after a warning, is labelled, is offered only what works,
   await admin.locator('#composer-audience').waitFor({ state: 'hidden' });
 
   // The open page follows both changes long before its next poll of accounts.
-  await scene.root.call('SetRoles', { userId: 'gus', roles: ['member'] }, RETRY);
+  await scene.call('SetRoles', { userId: 'gus', roles: ['member'] });
   for (const isGuest of [false, true]) {
-    await scene.root.call('SetGuest', { userId: 'gus', isGuest }, RETRY);
+    await scene.call('SetGuest', { userId: 'gus', isGuest });
     await guest.locator('#browse-button').waitFor({ state: isGuest ? 'hidden' : 'visible', timeout: 10000 });
   }
 });
 
 test('a guest who is removed loses the message box, and one whose time has ended is not enabled in vain', async () => {
-  const { code } = await scene.root.call('CreateInvite', { isGuest: true, channelIds: ['general'] }, RETRY);
+  const { code } = await scene.call('CreateInvite', { isGuest: true, channelIds: ['general'] });
   const guest = await scene.open(await scene.team.register(code, 'gia', 'Gia'), '#general');
   await say(guest, 'still here');
   await see(guest, '#messages', 'still here');
-  await scene.root.call('RemoveChannelMember', { channelId: 'general', userId: 'gia' }, RETRY);
+  await scene.call('RemoveChannelMember', { channelId: 'general', userId: 'gia' });
   await see(guest, '#timeline-error-text', 'no longer a member');
   assert.equal(await guest.getByRole('button', { name: 'Attach files' }).isVisible(), false);
 
-  await scene.root.call('SetGuest', { userId: 'gia', isGuest: true, untilUnixMs: String(Date.now() + 1000) }, RETRY);
+  await scene.call('SetGuest', { userId: 'gia', isGuest: true, untilUnixMs: String(Date.now() + 1000) });
   await guest.getByText('Your account was disabled').waitFor();
   const admin = await scene.open(scene.root, '#general');
   await openAccount(admin, 'Gia');
@@ -80,12 +80,12 @@ test('a guest who is removed loses the message box, and one whose time has ended
 test('a guest sees the name and picture of an author who has left', async () => {
   const channelId = 'alumni';
   const image = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==';
-  await scene.root.call('CreateChannel', { channelId }, RETRY);
+  await scene.call('CreateChannel', { channelId });
   await scene.bob.call('SetProfile', { displayName: 'Robert Gone' }, RETRY);
   await scene.bob.call('SetAvatar', { image }, RETRY);
   await scene.bob.send({ channelId, text: 'farewell' });
   await scene.bob.call('LeaveChannel', { channelId }, RETRY);
-  const { code } = await scene.root.call('CreateInvite', { isGuest: true, channelIds: [channelId] }, RETRY);
+  const { code } = await scene.call('CreateInvite', { isGuest: true, channelIds: [channelId] });
   const guest = await scene.open(await scene.team.register(code, 'gwen', 'Gwen'), `#${channelId}`);
   await see(guest, '#messages .author', 'Robert Gone');
   await guest.locator('#messages .avatar[data-picture]').waitFor();
@@ -131,7 +131,7 @@ test('an admin names an owner for a channel of guests, and a guest is never offe
 });
 
 test('a hand-over neither offers nor preselects a guest', async () => {
-  const { code } = await scene.root.call('CreateInvite', { isGuest: true }, RETRY);
+  const { code } = await scene.call('CreateInvite', { isGuest: true });
   await scene.team.register(code, 'greta', 'Greta');
   const { channel } = await scene.ann.call('CreatePrivateChannel', { name: 'Launch', memberIds: ['greta'] }, RETRY);
   await scene.ann.call('AddChannelMembers', { channelId: channel.channelId, userIds: ['bob'] }, RETRY);

@@ -7,8 +7,7 @@ import { findings } from '../lib/axe.mjs';
 import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 
 const scene = office();
-
-const call = (method, params = {}) => scene.root.call(method, params, RETRY);
+const { call } = scene;
 const holds = async () => (await call('ListHolds')).holds;
 afterEach(async () => Promise.all((await holds()).map(({ holdId }) => call('ReleaseHold', { holdId }))));
 

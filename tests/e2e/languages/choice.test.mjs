@@ -18,7 +18,7 @@ async function choose(page, label) {
 }
 
 test("the browser's language is stored once, the menu's choice follows the account, and the login screen the browser", async () => {
-  await scene.root.call('SendMessage', { channelId: 'general', text: 'Hello!' }, RETRY);
+  await scene.call('SendMessage', { channelId: 'general', text: 'Hello!' });
   const page = await scene.open(scene.ann, '#general', { locale: 'de-AT' });
   await speaks(page, 'de');
   await until('the stored language', async () => (await languageOf(scene.ann)) === 'de-AT');
@@ -38,11 +38,8 @@ test("the browser's language is stored once, the menu's choice follows the accou
 });
 
 test('a draft and an unsent message outlast a change of language, and the message arrives once', async () => {
-  await scene.root.call('CreateChannel', { channelId: 'drafts' }, RETRY);
-  const dee = await scene.team.register(
-    (await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code,
-    'dee',
-  );
+  await scene.call('CreateChannel', { channelId: 'drafts' });
+  const dee = await scene.team.register((await scene.call('CreateInvite', { roles: ['member'] })).code, 'dee');
   const page = await scene.open(dee, '#drafts', { locale: 'en-US' });
   await dee.call('JoinChannel', { channelId: 'drafts' }, RETRY);
   let isStalled = true;
@@ -62,10 +59,7 @@ test('a draft and an unsent message outlast a change of language, and the messag
 });
 
 test('a language whose catalog cannot be loaded is saved, and the dialog says so', async () => {
-  const eve = await scene.team.register(
-    (await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code,
-    'eve',
-  );
+  const eve = await scene.team.register((await scene.call('CreateInvite', { roles: ['member'] })).code, 'eve');
   const page = await scene.open(eve, '', { locale: 'en-US' });
   await page.clock.install();
   await page.route('**/ja.json', () => page.clock.fastForward(10000));
@@ -75,10 +69,7 @@ test('a language whose catalog cannot be loaded is saved, and the dialog says so
 });
 
 test('a page from before an upgrade reloads to get the chosen language', async () => {
-  const fay = await scene.team.register(
-    (await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code,
-    'fay',
-  );
+  const fay = await scene.team.register((await scene.call('CreateInvite', { roles: ['member'] })).code, 'fay');
   const page = await scene.open(fay, '', { locale: 'en-US' });
   await page.route('**/ja.json', (route) => route.fulfill({ status: 404 }), { times: 1 });
   await choose(page, '日本語');
@@ -87,7 +78,7 @@ test('a page from before an upgrade reloads to get the chosen language', async (
 });
 
 test('a translation is text, a missing one is English, and a name cannot pass for a translated label', async () => {
-  await scene.root.call('SetProfile', { displayName: 'Netzhаken' }, RETRY); // with a Cyrillic а
+  await scene.call('SetProfile', { displayName: 'Netzhаken' }); // with a Cyrillic а
   const page = await scene.open(scene.bob, '#general', { locale: 'de' });
   await page.route('**/de.json', (route) =>
     route.fulfill({ json: { Threads: '<b>x</b> $& y', Webhook: 'Netzhaken', Saved: '' } }),
@@ -123,10 +114,7 @@ test('a browser of another language gets English with English dates, and loads n
 });
 
 test("a choice that was made before the login replaces another browser's language", async () => {
-  const cyd = await scene.team.register(
-    (await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code,
-    'cyd',
-  );
+  const cyd = await scene.team.register((await scene.call('CreateInvite', { roles: ['member'] })).code, 'cyd');
   const page = await scene.open(cyd, '', { locale: 'de' });
   await page.waitForFunction(() => localStorage.getItem('raftogram.language'));
   await cyd.call('SetNotifications', { settings: { language: 'es' } }, RETRY);

@@ -14,6 +14,9 @@ export function office(options = {}) {
   const pages = [];
   let browser;
   const scene = {
+    // Calls a method as `root`, and retries.
+    call: (method, params = {}) => scene.root.call(method, params, RETRY),
+
     async open(client, address, options = {}) {
       pages.push(await scene.team.open(browser, client, address, { ...WITHOUT_WORKER, ...options }));
       return pages.at(-1);

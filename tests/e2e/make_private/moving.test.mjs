@@ -55,7 +55,7 @@ test('a later visit finds the draft, star and saved message again, and an old li
   await page.goto('about:blank');
   const {
     channel: { channelId },
-  } = await scene.root.call('MakeChannelPrivate', { channelId: 'hiring' }, RETRY);
+  } = await scene.call('MakeChannelPrivate', { channelId: 'hiring' });
 
   await scene.root.send({ channelId: 'general', text: 'see #hiring' });
   await page.goto(`${scene.team.url}#general`);

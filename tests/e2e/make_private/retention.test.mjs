@@ -4,12 +4,11 @@ import { afterEach, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { findings } from '../lib/axe.mjs';
 import { openDetails } from '../lib/details.mjs';
-import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
+import { interceptCalls, office, press, see } from '../lib/office.mjs';
 
 const DAY_MS = 86400000;
 const scene = office();
-
-const call = (method, params = {}) => scene.root.call(method, params, RETRY);
+const { call } = scene;
 const isPublic = async (channelId) => (await call('ListChannels', { prefix: channelId })).channels.length === 1;
 afterEach(() => call('SetRetentionPolicy'));
 

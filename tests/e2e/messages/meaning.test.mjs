@@ -46,7 +46,7 @@ test("the notice of a failure is in the reader's language", async () => {
   await scene.channel('closed');
   const message = { channelId: 'closed', text: 'too late' };
   await scene.ann.call('ScheduleMessage', { message, sendUnixMs: Date.now() + 3000 }, RETRY);
-  await scene.root.call('ArchiveChannel', { channelId: 'closed', isArchived: true }, RETRY);
+  await scene.call('ArchiveChannel', { channelId: 'closed', isArchived: true });
   const { channel } = await scene.ann.call('OpenDirect', { userIds: ['ann'] }, RETRY);
   const page = await scene.open(scene.ann, `#${encodeURIComponent(channel.channelId)}`, { locale: 'de' });
   await see(page, '.message .text', 'an #closed wurde nicht gesendet: Der Kanal ist archiviert. Sie steht');

@@ -6,7 +6,7 @@ import { findings } from '../lib/axe.mjs';
 import { shot } from '../lib/browser.mjs';
 import { PHONE } from '../lib/demo.mjs';
 import { act, menuLabels, openMenuOf } from '../lib/message_actions.mjs';
-import { RETRY, office, press, see } from '../lib/office.mjs';
+import { office, press, see } from '../lib/office.mjs';
 import { perform } from '../lib/steps.mjs';
 
 const scene = office();
@@ -58,7 +58,7 @@ test('everybody who reacted is listed, by mouse, keyboard and touch', async () =
   const { sequence } = await scene.bob.send({ channelId: 'votes', text: 'lunch?' });
   const react = (client, text) => client.send({ channelId: 'votes', kind: 'REACTION', targetSequence: sequence, text });
   await react(scene.bob, '🎉');
-  const { code } = await scene.root.call('CreateInvite', { roles: ['member'], maxUses: 5 }, RETRY);
+  const { code } = await scene.call('CreateInvite', { roles: ['member'], maxUses: 5 });
   const fans = ['cy', 'di', 'ed', 'flo', 'gil'];
   for (const client of [scene.root, scene.ann, scene.bob]) await react(client, '👍');
   for (const userId of fans) await react(await scene.team.register(code, userId), '👍');

@@ -11,8 +11,7 @@ const scene = office();
 
 const send = async (client, channelId, text, more) =>
   (await client.call('SendMessage', { channelId, text, ...more }, RETRY)).sequence;
-const history = async (channelId) =>
-  (await scene.root.call('ReadHistory', { channelId, encoding: 'text' }, RETRY)).messages;
+const history = async (channelId) => (await scene.call('ReadHistory', { channelId, encoding: 'text' })).messages;
 const keptText = (page, channelId) =>
   page.evaluate(
     async (id) => JSON.stringify(await (await window.importApp()).copy.vault.get('tail', id)) ?? '',
@@ -132,7 +131,7 @@ test('a thread whose first message is purged is read and continued, and the copy
   await send(scene.ann, 'threads', 'perishable edit', { kind: 'EDIT', targetSequence: root });
   const page = await openExposed(scene.bob, '#threads');
   await until('the copy', async () => (await keptText(page, 'threads')).includes('perishable edit'));
-  await scene.root.call('PurgeChannel', { channelId: 'threads', upToSequence: Number(root) + 1 }, RETRY);
+  await scene.call('PurgeChannel', { channelId: 'threads', upToSequence: Number(root) + 1 });
   await until('a clean copy', async () => /^(?!.*perishable).*an answer/.test(await keptText(page, 'threads')));
 
   await page.evaluate((hash) => window.location.assign(hash), `#threads/${root}/thread`);

@@ -32,7 +32,7 @@ test('the form names what is wrong, and what it saves reaches old messages at on
   await see(page, '#links-form .form-error', '“https://t.example/PAY-” is not a valid address');
   assert.deepEqual(await findings(page), []);
   await page.getByLabel('Leads to').fill('https://t.example/PAY-%7Bid%7D');
-  await scene.root.call('SetLinks', { callUrl: 'https://other.example/{id}' }, RETRY);
+  await scene.call('SetLinks', { callUrl: 'https://other.example/{id}' });
   await press(page, 'Save links');
   await see(page, '#links-form .form-error', 'changed the links meanwhile');
   await press(page, 'Save links');
@@ -49,7 +49,7 @@ test('only whole words outside code and links are tickets, and the text stays as
     { prefix: '#', url: 'https://g.example/{id}' },
     { prefix: 'a.b', url: 'https://d.example/{id}' },
   ];
-  await scene.root.call('SetLinks', { patterns }, RETRY);
+  await scene.call('SetLinks', { patterns });
   await scene.channel('words');
   const plain = 'REPAY-9 PAY-9a PAY-9.9 PAY-9-fix X-PAY-9 pay-9 PAY- aXb9 C#9';
   await say('words', `${plain}\n\`PAY-9\` https://x.example/PAY-9 [PAY-9](https://x.example)\n\`\`\`\nPAY-9\n\`\`\``);
@@ -76,11 +76,11 @@ test('only whole words outside code and links are tickets, and the text stays as
 });
 
 test('the button and /call each post a new room at the present provider; a double click posts one, and the draft stays', async () => {
-  await scene.root.call('SetLinks', { callUrl: 'https://former.example/{id}' }, RETRY);
+  await scene.call('SetLinks', { callUrl: 'https://former.example/{id}' });
   await scene.channel('calls');
   const page = await scene.open(scene.ann, '#calls');
   await see(page, '#call-button:visible');
-  await scene.root.call('SetLinks', { callUrl: 'https://meet.example/{id}' }, RETRY);
+  await scene.call('SetLinks', { callUrl: 'https://meet.example/{id}' });
   await page.fill('#composer-text', '/call Standup');
   await page.dblclick('#call-button');
   assert.equal(await page.inputValue('#composer-text'), '/call Standup');

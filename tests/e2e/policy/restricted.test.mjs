@@ -7,10 +7,10 @@ import { findings } from '../lib/axe.mjs';
 import { say } from '../lib/browser.mjs';
 import { openDetails } from '../lib/details.mjs';
 import { act, menuLabels } from '../lib/message_actions.mjs';
-import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
+import { interceptCalls, office, press, see } from '../lib/office.mjs';
 
 const scene = office();
-const setPolicy = (channelId, policy) => scene.root.call('SetChannelPolicy', { channelId, policy }, RETRY);
+const setPolicy = (channelId, policy) => scene.call('SetChannelPolicy', { channelId, policy });
 
 test('announcements close a member’s message box at once, but not threads, edits or a poster’s box', async () => {
   await scene.channel('news');
@@ -66,7 +66,7 @@ test('a message on its way when the policy changes keeps its text, and can be se
 
 test('the creator of a channel is not offered to archive it while it is a default', async () => {
   await scene.channel('plans', scene.ann);
-  const setDefault = (isDefault) => scene.root.call('SetChannelDefault', { channelId: 'plans', isDefault }, RETRY);
+  const setDefault = (isDefault) => scene.call('SetChannelDefault', { channelId: 'plans', isDefault });
   const page = await scene.open(scene.ann, '#plans');
   await openDetails(page);
   const archive = page.getByRole('button', { name: 'Archive the channel' });

@@ -112,9 +112,9 @@ test('a line that an edit adds is another option, and an edit that ends the poll
 });
 
 test("an app's own /poll and /call win", async () => {
-  await scene.root.call('CreateBot', { userId: 'polly' }, RETRY);
+  await scene.call('CreateBot', { userId: 'polly' });
   const commands = ['poll', 'call'].map((name) => ({ name, description: `Polly's ${name}` }));
-  await scene.root.call('SetCommands', { botId: 'polly', commands }, RETRY);
+  await scene.call('SetCommands', { botId: 'polly', commands });
   const page = await scene.open(scene.ann, '#general');
   for (const { name, description } of commands) {
     await page.fill('#composer-text', `/${name.slice(0, 3)}`);

@@ -10,7 +10,7 @@ import { checkScreen } from '../lib/screens.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
 
 const scene = office({ extra: 'scim: {enabled: true}' });
-const call = (method, params = {}) => scene.root.call(method, params, RETRY);
+const { call } = scene;
 const provision = async (user) =>
   (await call('ProvisionUser', { user, fields: Object.keys(user).filter((field) => field !== 'userId') })).user;
 const newGroup = async (displayName, memberIds) =>

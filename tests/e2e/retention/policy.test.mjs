@@ -11,8 +11,8 @@ import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 const DAY_MS = 86400000;
 const scene = office();
 
-const set = (request) => scene.root.call('SetRetentionPolicy', request, RETRY);
-const get = () => scene.root.call('GetRetentionPolicy', {}, RETRY);
+const set = (request) => scene.call('SetRetentionPolicy', request);
+const get = () => scene.call('GetRetentionPolicy');
 const send = (channelId, text, more) => scene.bob.call('SendMessage', { channelId, text, ...more }, RETRY);
 afterEach(() => set({}));
 
@@ -25,8 +25,8 @@ async function openTab() {
 test('a policy says what it will delete before it is saved, and is taken back with one click', async () => {
   for (const text of ['one', 'two', 'three']) await send('general', text);
   await send('general', '👍', { kind: 'REACTION', targetSequence: 1 });
-  await scene.root.call('SetPinned', { channelId: 'general', sequence: 1, isPinned: true }, RETRY);
-  await scene.root.call('SetHold', { holdId: 'case', channelIds: ['general'] }, RETRY);
+  await scene.call('SetPinned', { channelId: 'general', sequence: 1, isPinned: true });
+  await scene.call('SetHold', { holdId: 'case', channelIds: ['general'] });
   const page = await openTab();
   await see(page, '#retention-erasure', 'leaves the servers’ disks within 7 days.');
   await page.selectOption('#retention-public-unit', 'days');
@@ -37,7 +37,7 @@ test('a policy says what it will delete before it is saved, and is taken back wi
   await see(page, '#confirm-dialog', /Public channels2 daysPrivate channelsfor everDirect messages2 years/);
   await see(page, '#confirm-text', /^On .+ for good\. Conversations: 1\. Messages: about 3\./);
   await see(page, '#confirm-text', /Pinned messages among them: 1\. Holds cover 1 of these conversations\. .*kept for/);
-  await scene.root.call('ReleaseHold', { holdId: 'case' }, RETRY);
+  await scene.call('ReleaseHold', { holdId: 'case' });
   await press(page, 'Cancel', '#confirm-dialog');
   await page.locator('#retention-form [type=submit]:not([aria-disabled])').waitFor();
   assert.ok(!(await get()).pending);
@@ -70,7 +70,7 @@ test('a longer age needs no question, and an age in another unit stays exact', a
 });
 
 test('members see the shorter limit, and a notice where a pending policy will delete something', async () => {
-  await scene.root.call('CreateChannel', { channelId: 'brief', retention: { maxAgeMs: DAY_MS } }, RETRY);
+  await scene.call('CreateChannel', { channelId: 'brief', retention: { maxAgeMs: DAY_MS } });
   await scene.channel('empty');
   await Promise.all([send('brief', 'hello'), send('general', 'hello')]);
   await set({ publicMaxAgeMs: 3 * DAY_MS });

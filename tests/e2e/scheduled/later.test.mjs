@@ -100,7 +100,7 @@ test('reminders go by the clock of the server and the chosen zone, and alert; a 
     message: { channelId: 'plans', text: 'Tuesday' },
     sendUnixMs: Date.now() + 6000,
   });
-  await scene.root.call('ArchiveChannel', { channelId: 'plans', isArchived: true }, RETRY);
+  await scene.call('ArchiveChannel', { channelId: 'plans', isArchived: true });
   await page.reload();
   await see(page, '#scheduled-hint', 'was not sent');
   await page.locator('#channels a', { hasText: 'Notes to self' }).click();

@@ -47,12 +47,12 @@ test('a creator gets a deleted channel back by Undo, from the trash, and when cr
 
 test('whoever was writing in a trashed channel is offered their text, also in a private one', async () => {
   await scene.channel('lunch');
-  const { channel } = await scene.root.call('CreatePrivateChannel', { name: 'Secret', memberIds: ['bob'] }, RETRY);
+  const { channel } = await scene.call('CreatePrivateChannel', { name: 'Secret', memberIds: ['bob'] });
   const page = await scene.open(scene.bob, '');
   for (const channelId of ['lunch', channel.channelId]) {
     await page.click(`#channel-list a[href="#${channelId}"]`);
     await page.fill('#composer-text', `draft for ${channelId}`);
-    await scene.root.call('TrashChannel', { channelId }, RETRY);
+    await scene.call('TrashChannel', { channelId });
     await see(page, '#timeline', 'deleted');
     await press(page, 'Show', '#send-alerts');
     assert.equal(await page.inputValue('#unsent-text'), `draft for ${channelId}`);

@@ -51,7 +51,7 @@ test('Enter takes no suggestion in code, or after a bare sign', async () => {
 });
 
 test('names and emoji are completed without spaces, and a name that is offered gets no warning', async () => {
-  await scene.root.call('SetProfile', { displayName: '田中 太郎' }, RETRY);
+  await scene.call('SetProfile', { displayName: '田中 太郎' });
   await scene.bob.call('SetProfile', { displayName: 'Tomas Berg' }, RETRY);
   const page = await opened('names');
   for (const [typed, offered, key, result] of [
@@ -239,7 +239,7 @@ test('a draft that another tab has sent goes, and any other stays', async () => 
 test('an archived channel says so above its draft, which the list offers to copy', async () => {
   const page = await opened('old');
   await page.fill(BOX, 'last words');
-  await scene.root.call('ArchiveChannel', { channelId: 'old', isArchived: true }, RETRY);
+  await scene.call('ArchiveChannel', { channelId: 'old', isArchived: true });
   await see(page, '#composer-refusal', 'This channel is archived.');
   assert.equal(await page.inputValue(BOX), 'last words');
   await page.click('#drafts-button');
