@@ -112,7 +112,8 @@ add_test(NAME check_circles COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check_
 add_test(NAME check_isolation COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check_isolation.py
                                       ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 add_test(NAME check_web COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check_web.py ${CMAKE_SOURCE_DIR})
-set_tests_properties(check_layers check_layers_test check_circles check_isolation check_web
+add_test(NAME check_methods COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check_methods.py ${CMAKE_SOURCE_DIR})
+set_tests_properties(check_layers check_layers_test check_circles check_isolation check_web check_methods
                      PROPERTIES LABELS layers)
 
 # What people run has its protections; a sanitizer's build has others.
