@@ -1,7 +1,6 @@
 /* login, logout and whoami. */
 #include "accounts/accounts.h"
 #include "accounts/invite_link.h"
-#include "base/errors.h"
 #include "base/text_file.h"
 #include "cli/complain.h"
 #include "cli/field.h"

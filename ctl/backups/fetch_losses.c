@@ -2,7 +2,6 @@
 #include "backups/fetch_losses.h"
 
 #include "auth/secret_file.h"
-#include "base/errors.h"
 #include "base/text_file.h"
 #include "cli/complain.h"
 #include "cli/text.h"

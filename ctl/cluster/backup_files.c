@@ -77,7 +77,7 @@ int backup_files_copy(struct backup_file *backup, struct store *store, struct st
     struct file_hash *hash = file_hash_create();
     uint8_t *memory = malloc(FILE_CHUNK_BYTES);
     uint8_t sha256[FILE_HASH_BYTES];
-    rc = hash == NULL || memory == NULL ? ERR_NOMEM : 0;
+    rc = memory == NULL ? ERR_NOMEM : 0;
     for (uint64_t i = 0; rc == 0 && i * FILE_CHUNK_BYTES < file->size_bytes; i++) {
         const struct record_key key = RECORD_KEY(file_chunk_record, file->id, i);
         struct bytes chunk = {memory, file_chunk_size(file->size_bytes, i)};

@@ -1,7 +1,6 @@
 /* Links the rows of a conversation. */
 #include "export/timeline.h"
 
-#include "base/errors.h"
 #include "base/unnamed_file.h"
 #include "base/utf8.h"
 #include "chat/holds/hold_queries.h"

@@ -7,7 +7,6 @@
 #include "base/thread.h"
 #include "json/json.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 

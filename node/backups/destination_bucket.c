@@ -119,7 +119,8 @@ static int start_put(struct s3 *s3, struct calls *calls, struct transfer *item)
     if (call->fd < 0 || write_all(call->fd, item->data.data, item->data.size) != 0) {
         return call->fd < 0 ? ERR_FILES : ERR_NOMEM;
     }
-    return s3_put(s3, item->key, call->fd, item->data.size, hash, &calls->events, &call->s3);
+    s3_put(s3, item->key, call->fd, item->data.size, hash, &calls->events, &call->s3);
+    return 0;
 }
 
 static int start_range(struct s3 *s3, struct calls *calls, const char *key, uint64_t offset,
@@ -129,7 +130,11 @@ static int start_range(struct s3 *s3, struct calls *calls, const char *key, uint
     buf_reset(out);
     call->at = buf_extend(out, size);
     call->left = size;
-    return call->at != NULL ? s3_get(s3, key, offset, size, &calls->events, &call->s3) : ERR_NOMEM;
+    if (call->at == NULL) {
+        return ERR_NOMEM;
+    }
+    s3_get(s3, key, offset, size, &calls->events, &call->s3);
+    return 0;
 }
 
 static int start_get(struct s3 *s3, struct calls *calls, struct transfer *item)
@@ -139,7 +144,8 @@ static int start_get(struct s3 *s3, struct calls *calls, struct transfer *item)
 
 static int start_removal(struct s3 *s3, struct calls *calls, struct transfer *item)
 {
-    return s3_delete(s3, item->key, &calls->events, &calls_add(calls)->s3);
+    s3_delete(s3, item->key, &calls->events, &calls_add(calls)->s3);
+    return 0;
 }
 
 static int run(struct destination *destination, struct batch *batch,

@@ -74,9 +74,10 @@ static int begin_probe(struct restorer *restorer, uint64_t place, struct transfe
     memcpy(name.bytes, transfer->object.name, sizeof(name.bytes));
     file_object_write_key(&name, transfer->key);
     const uint64_t size = transfer->object.size_bytes;
-    return size == 0 ? 0
-                     : s3_get(restorer->s3, transfer->key, size - 1, 1, &restorer->events,
-                              &transfer->call);
+    if (size > 0) {
+        s3_get(restorer->s3, transfer->key, size - 1, 1, &restorer->events, &transfer->call);
+    }
+    return 0;
 }
 
 static int spool(struct restorer *restorer, struct transfer *transfer,
@@ -90,7 +91,7 @@ static int spool(struct restorer *restorer, struct transfer *transfer,
     }
     struct file_hash *hash = file_hash_create();
     uint8_t *chunk = malloc(FILE_CHUNK_BYTES);
-    int rc = hash == NULL || chunk == NULL ? ERR_NOMEM : 0;
+    int rc = chunk == NULL ? ERR_NOMEM : 0;
     for (uint64_t i = 0; rc == 0 && i < file_count_chunks(object->size_bytes); i++) {
         const size_t size = file_chunk_size(object->size_bytes, i);
         rc = backup->fs->ops->read_at(backup->fs, backup->file,
@@ -119,9 +120,11 @@ static int begin_put_if_missing(struct restorer *restorer, struct transfer *tran
     s3_close(transfer->call);
     transfer->call = NULL;
     rc = spool(restorer, transfer, sha256);
-    return rc != 0 ? rc
-                   : s3_put(restorer->s3, transfer->key, transfer->fd, transfer->object.size_bytes,
-                            sha256, &restorer->events, &transfer->call);
+    if (rc == 0) {
+        s3_put(restorer->s3, transfer->key, transfer->fd, transfer->object.size_bytes, sha256,
+               &restorer->events, &transfer->call);
+    }
+    return rc;
 }
 
 static int restore_some(struct restorer *restorer, uint64_t first, size_t count)

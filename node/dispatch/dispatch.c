@@ -21,10 +21,8 @@ static int create_parts(struct dispatch *dispatch)
     core->catch_ups = catch_ups_create(dispatch);
     core->waits = waits_create(dispatch);
     core->shares = shares_create(dispatch);
-    int rc = clients_create(&dispatch->options.per_client, &dispatch->clients);
-    if (rc == 0) {
-        rc = unread_create(dispatch->chat, UNREAD_BYTES_MAX, &core->unread);
-    }
+    dispatch->clients = clients_create(&dispatch->options.per_client);
+    const int rc = unread_create(dispatch->chat, UNREAD_BYTES_MAX, &core->unread);
     return rc == 0 ? active_people_create(dispatch, &core->active_people) : rc;
 }
 

@@ -59,10 +59,10 @@ static void adopt(struct net_connection *connection)
     list_push_back(&loop->connections, &connection->link);
     ev_init(&connection->watcher, on_socket);
     net_timer_init(&connection->deadline, loop, on_deadline);
-    if (!listener->is_tls ||
-        tls_connection_create(loop->tls, connection->watcher.fd, &connection->tls) == 0) {
-        listener->open(loop->port->options.context, connection);
+    if (listener->is_tls) {
+        connection->tls = tls_connection_create(loop->tls, connection->watcher.fd);
     }
+    listener->open(loop->port->options.context, connection);
     if (connection->protocol == NULL) {
         net_close(connection);
     }

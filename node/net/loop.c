@@ -174,10 +174,11 @@ int net_loop_init(struct net_loop *loop, struct net_port *port)
     loop->notify_task.run = run_notify;
     CHECK(pthread_mutex_init(&loop->lock, NULL) == 0);
     loop->scratch = malloc(NET_READ_BYTES_MAX);
-    if (loop->scratch == NULL ||
-        (port->options.tls != NULL &&
-         tls_port_create(port->options.tls, port->options.tls_protocol, &loop->tls) != 0)) {
+    if (loop->scratch == NULL) {
         return ERR_NOMEM;
+    }
+    if (port->options.tls != NULL) {
+        loop->tls = tls_port_create(port->options.tls, port->options.tls_protocol);
     }
     loop->ev = ev_loop_new(EVBACKEND_EPOLL | EVFLAG_NOENV | EVFLAG_NOSIGMASK);
     if (loop->ev == NULL || mailbox_init(&loop->mailbox) != 0) {

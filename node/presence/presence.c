@@ -168,7 +168,7 @@ uint64_t presence_turn(struct presence *presence, uint64_t now_ns)
 
 /* ---- life ---- */
 
-int presence_create(const struct presence_options *options, struct presence **out)
+struct presence *presence_create(const struct presence_options *options)
 {
     struct presence *presence = NEW(struct presence);
     CHECK(options->member_count <= CLUSTER_MEMBERS_MAX);
@@ -178,8 +178,7 @@ int presence_create(const struct presence_options *options, struct presence **ou
     list_init(&presence->due);
     list_init(&presence->local);
     list_init(&presence->changed);
-    *out = presence;
-    return 0;
+    return presence;
 }
 
 void presence_destroy(struct presence *presence)

@@ -77,8 +77,7 @@ struct presence_options {
 struct presence;
 struct presence_user;
 
-/* Errors: ERR_NOMEM. */
-int presence_create(const struct presence_options *options, struct presence **out);
+struct presence *presence_create(const struct presence_options *options);
 /* All watchers must have left. Accepts NULL. */
 void presence_destroy(struct presence *presence);
 

@@ -613,14 +613,13 @@ int rpc_loop_create(const char *name, struct rpc_loop **out)
     return 0;
 }
 
-int rpc_loop_share(struct rpc_loop *host, struct rpc_loop **out)
+struct rpc_loop *rpc_loop_share(struct rpc_loop *host)
 {
     CHECK(host->host == NULL);
     struct rpc_loop *loop = NEW(struct rpc_loop);
     loop->host = host;
     pthread_cond_init(&loop->drained, NULL);
-    *out = loop;
-    return 0;
+    return loop;
 }
 
 static void destroy_sharing(struct rpc_loop *loop)

@@ -27,9 +27,8 @@ struct rpc_loop;
  * Errors: ERR_IO. */
 int rpc_loop_create(const char *name, struct rpc_loop **out);
 /* Creates a loop on the thread of `host`, which must outlive it. gRPC's poller lets one thread at a
- * time wait for all connections, so that two threads would wake each other for each event. Errors:
- * ERR_NOMEM. */
-int rpc_loop_share(struct rpc_loop *host, struct rpc_loop **out);
+ * time wait for all connections, so that two threads would wake each other for each event. */
+struct rpc_loop *rpc_loop_share(struct rpc_loop *host);
 /* Waits for the thread. Requires that all servers, channels and references to calls are released.
  * Accepts NULL. */
 void rpc_loop_destroy(struct rpc_loop *loop);

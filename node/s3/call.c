@@ -28,7 +28,7 @@ void s3_call_free(struct s3_call *call)
     free(call);
 }
 
-static int start(const struct s3_call *model, const char *key, struct s3_call **out)
+static void start(const struct s3_call *model, const char *key, struct s3_call **out)
 {
     const size_t key_size = strspn(key, S3_KEY_CHARACTERS);
     CHECK(key[key_size] == '\0');
@@ -46,39 +46,38 @@ static int start(const struct s3_call *model, const char *key, struct s3_call **
     s3_enqueue(call);
     pthread_mutex_unlock(&s3->lock);
     (void)curl_multi_wakeup(s3->multi);
-    return 0;
 }
 
-int s3_put(struct s3 *s3, const char *key, int fd, uint64_t size,
-           const uint8_t sha256[S3_SHA256_BYTES], const struct s3_events *events,
-           struct s3_call **out)
+void s3_put(struct s3 *s3, const char *key, int fd, uint64_t size,
+            const uint8_t sha256[S3_SHA256_BYTES], const struct s3_events *events,
+            struct s3_call **out)
 {
     struct s3_call model = {.s3 = s3, .method = S3_PUT, .fd = fd, .size = size, .events = *events};
     memcpy(model.sha256, sha256, S3_SHA256_BYTES);
-    return start(&model, key, out);
+    start(&model, key, out);
 }
 
-int s3_get(struct s3 *s3, const char *key, uint64_t offset, uint64_t size,
-           const struct s3_events *events, struct s3_call **out)
+void s3_get(struct s3 *s3, const char *key, uint64_t offset, uint64_t size,
+            const struct s3_events *events, struct s3_call **out)
 {
     CHECK(size > 0);
     const struct s3_call model = {
         .s3 = s3, .method = S3_GET, .offset = offset, .size = size, .events = *events};
-    return start(&model, key, out);
+    start(&model, key, out);
 }
 
-int s3_delete(struct s3 *s3, const char *key, const struct s3_events *events, struct s3_call **out)
+void s3_delete(struct s3 *s3, const char *key, const struct s3_events *events, struct s3_call **out)
 {
     const struct s3_call model = {.s3 = s3, .method = S3_DELETE, .events = *events};
-    return start(&model, key, out);
+    start(&model, key, out);
 }
 
-int s3_list(struct s3 *s3, const char *after, size_t shared_bytes, const struct s3_events *events,
-            struct s3_call **out)
+void s3_list(struct s3 *s3, const char *after, size_t shared_bytes, const struct s3_events *events,
+             struct s3_call **out)
 {
     const struct s3_call model = {
         .s3 = s3, .method = S3_LIST, .size = shared_bytes, .events = *events};
-    return start(&model, after, out);
+    start(&model, after, out);
 }
 
 int s3_list_page(struct s3 *s3, const char *after, size_t shared_bytes, struct bytes token,
@@ -91,7 +90,8 @@ int s3_list_page(struct s3 *s3, const char *after, size_t shared_bytes, struct b
         buf_finish(&model.token);
         return ERR_NOMEM;
     }
-    return start(&model, after, out);
+    start(&model, after, out);
+    return 0;
 }
 
 /* Under the lock. */

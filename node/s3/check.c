@@ -59,8 +59,8 @@ static int put(struct check *check)
         snprintf(check->error, sizeof(check->error), "cannot prepare an object: %s",
                  strerror(errno));
     } else {
-        rc = s3_put(check->s3, check->key, fd, CONTENT_BYTES, hash, &check->events, &call);
-        rc = rc == 0 ? await(check, call, NULL) : rc;
+        s3_put(check->s3, check->key, fd, CONTENT_BYTES, hash, &check->events, &call);
+        rc = await(check, call, NULL);
     }
     if (fd >= 0) {
         close(fd);
@@ -72,8 +72,8 @@ static int get(struct check *check)
 {
     char content[CONTENT_BYTES];
     struct s3_call *call;
-    int rc = s3_get(check->s3, check->key, 0, CONTENT_BYTES, &check->events, &call);
-    rc = rc == 0 ? await(check, call, content) : rc;
+    s3_get(check->s3, check->key, 0, CONTENT_BYTES, &check->events, &call);
+    int rc = await(check, call, content);
     if (rc == 0 && memcmp(content, CONTENT, CONTENT_BYTES) != 0) {
         snprintf(check->error, sizeof(check->error),
                  "the store returned other bytes than it was given; check files.s3.endpoint");
@@ -88,14 +88,14 @@ static int list(struct check *check)
 {
     char content[CONTENT_BYTES];
     struct s3_call *call;
-    int rc = s3_get(check->s3, S3_ABSENT_KEY, 0, CONTENT_BYTES, &check->events, &call);
-    rc = rc == 0 ? await(check, call, content) : rc;
+    s3_get(check->s3, S3_ABSENT_KEY, 0, CONTENT_BYTES, &check->events, &call);
+    int rc = await(check, call, content);
     if (rc != 0 && rc != ERR_NOT_FOUND) {
         return rc;
     }
     check->error[0] = '\0';
-    rc = s3_list(check->s3, S3_ABSENT_KEY, strcspn(S3_ABSENT_KEY, "0"), &check->events, &call);
-    rc = rc == 0 ? await(check, call, NULL) : rc;
+    s3_list(check->s3, S3_ABSENT_KEY, strcspn(S3_ABSENT_KEY, "0"), &check->events, &call);
+    rc = await(check, call, NULL);
     if (rc == ERR_ACCESS) {
         log_warn("s3", "without listings, a node may not notice another cluster on its prefix",
                  LOG_STR("event", "s3_listing_denied"), LOG_STR("reason", check->error));
@@ -120,8 +120,8 @@ int s3_check(struct s3 *s3, const char *key, char *error, size_t error_size)
             check.error[0] = '\0';
             rc = get(&check);
         }
-        int deleted = s3_delete(s3, key, &check.events, &call);
-        deleted = deleted == 0 ? await(&check, call, NULL) : deleted;
+        s3_delete(s3, key, &check.events, &call);
+        int deleted = await(&check, call, NULL);
         rc = rc != 0 ? rc : deleted;
     }
     rc = rc == 0 ? list(&check) : rc;

@@ -93,24 +93,24 @@ struct s3_events {
 /* Stores the first `size` bytes of `fd`, which is read with pread() and must stay open until
  * s3_close(). A put that failed or was closed early may have stored the object, or may still do so
  * for as long as the store holds the request. */
-[[nodiscard]] int s3_put(struct s3 *s3, const char *key, int fd, uint64_t size,
-                         const uint8_t sha256[S3_SHA256_BYTES], const struct s3_events *events,
-                         struct s3_call **out);
+void s3_put(struct s3 *s3, const char *key, int fd, uint64_t size,
+            const uint8_t sha256[S3_SHA256_BYTES], const struct s3_events *events,
+            struct s3_call **out);
 
 /* Reads `size` bytes from `offset` on, for s3_read(). `size` is not 0. A broken connection is
  * resumed where it ended. A get that is not read gives up its connection and its buffer, soon if
  * others need them, and continues with the next s3_read(): it may be left alone for any time. */
-[[nodiscard]] int s3_get(struct s3 *s3, const char *key, uint64_t offset, uint64_t size,
-                         const struct s3_events *events, struct s3_call **out);
+void s3_get(struct s3 *s3, const char *key, uint64_t offset, uint64_t size,
+            const struct s3_events *events, struct s3_call **out);
 
 /* Succeeds also if there is no such object. */
-[[nodiscard]] int s3_delete(struct s3 *s3, const char *key, const struct s3_events *events,
-                            struct s3_call **out);
+void s3_delete(struct s3 *s3, const char *key, const struct s3_events *events,
+               struct s3_call **out);
 
 /* Finds the first object behind the key `after` whose key has the same first `shared_bytes`.
  * After deletions, stores send empty pages that are truncated. The call continues past those. */
-[[nodiscard]] int s3_list(struct s3 *s3, const char *after, size_t shared_bytes,
-                          const struct s3_events *events, struct s3_call **out);
+void s3_list(struct s3 *s3, const char *after, size_t shared_bytes, const struct s3_events *events,
+             struct s3_call **out);
 struct s3_object {
     /* "": there is none. A key that this client could not use is cut, and ends with 'z'. */
     char key[S3_KEY_BYTES_MAX + 1];

@@ -69,14 +69,13 @@ struct tls_connection {
 
 /* ---- the port ---- */
 
-int tls_port_create(struct tls *tls, enum tls_protocol protocol, struct tls_port **out)
+struct tls_port *tls_port_create(struct tls *tls, enum tls_protocol protocol)
 {
     struct tls_port *port = NEW(struct tls_port);
     port->tls = tls;
     port->protocol = protocol;
     list_init(&port->handshakes);
-    *out = port;
-    return 0;
+    return port;
 }
 
 void tls_port_destroy(struct tls_port *port)
@@ -281,13 +280,12 @@ static ssize_t greet(struct tls_connection *connection)
 
 /* ---- connections ---- */
 
-int tls_connection_create(struct tls_port *port, int fd, struct tls_connection **out)
+struct tls_connection *tls_connection_create(struct tls_port *port, int fd)
 {
     struct tls_connection *connection = NEW(struct tls_connection);
     connection->port = port;
     connection->fd = fd;
-    *out = connection;
-    return 0;
+    return connection;
 }
 
 void tls_connection_destroy(struct tls_connection *connection)

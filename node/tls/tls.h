@@ -90,8 +90,7 @@ enum tls_protocol {
 
 struct tls_port;
 
-/* Errors: ERR_NOMEM. */
-int tls_port_create(struct tls *tls, enum tls_protocol protocol, struct tls_port **out);
+struct tls_port *tls_port_create(struct tls *tls, enum tls_protocol protocol);
 /* Accepts NULL. */
 void tls_port_destroy(struct tls_port *port);
 /* Begins a round of the port's thread: connections may take TLS_STEPS_MAX steps of handshakes. */
@@ -105,8 +104,8 @@ struct tls_client {
     int64_t expires_ms;                /* the earliest of its chain, since 1970 */
 };
 
-/* `fd` is a connected, non-blocking socket, which stays the caller's. Errors: ERR_NOMEM. */
-int tls_connection_create(struct tls_port *port, int fd, struct tls_connection **out);
+/* `fd` is a connected, non-blocking socket, which stays the caller's. */
+struct tls_connection *tls_connection_create(struct tls_port *port, int fd);
 /* Sends nothing and leaves the socket alone, which may be closed already. Accepts NULL. */
 void tls_connection_destroy(struct tls_connection *connection);
 /* Returns as recv(2): bytes, 0 at the end, or -1 with errno (EAGAIN: nothing yet). */

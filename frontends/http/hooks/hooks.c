@@ -9,8 +9,6 @@
 #include "convert.h"
 #include "raftogram/v1/hooks.pb-c.h"
 
-#include <stdlib.h>
-
 #define LATE_NS (2 * NS_PER_S) /* after the deadline of the call: the node's thread may hang */
 #define NO_MEMORY "this node has no memory left for the post: try again later"
 

@@ -2,11 +2,11 @@
 #include "chat/files/file.h"
 
 #include "base/errors.h"
+#include "base/memory.h"
 #include "base/sha256.h"
 #include "base/text.h"
 #include "chat/record_codec.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- records ---- */
@@ -140,10 +140,8 @@ struct file_hash {
 
 struct file_hash *file_hash_create(void)
 {
-    struct file_hash *hash = malloc(sizeof(*hash));
-    if (hash != NULL) {
-        sha256_begin(&hash->context);
-    }
+    struct file_hash *hash = NEW(*hash);
+    sha256_begin(&hash->context);
     return hash;
 }
 

@@ -175,7 +175,7 @@ bool file_is_content_type(struct bytes type);
 
 /* The SHA-256 of a file's contents, piece by piece. */
 struct file_hash;
-/* Returns NULL without memory. The caller calls free(). */
+/* The caller calls free(). */
 struct file_hash *file_hash_create(void);
 void file_hash_add(struct file_hash *hash, struct bytes data);
 void file_hash_end(struct file_hash *hash, uint8_t out[FILE_HASH_BYTES]);

@@ -53,7 +53,7 @@ static bool is_fixed(enum client_share share)
     return share == CLIENT_SEARCH || share == CLIENT_UPLOAD;
 }
 
-int clients_create(const struct dispatch_client_limits *limits, struct clients **out)
+struct clients *clients_create(const struct dispatch_client_limits *limits)
 {
     struct clients *clients = NEW(struct clients);
     clients->limits[CLIENT_CONNECTION] = limits->connections;
@@ -69,8 +69,7 @@ int clients_create(const struct dispatch_client_limits *limits, struct clients *
                            limits->subscriptions > 0 || limits->requests_per_second > 0;
     pthread_mutex_init(&clients->lock, NULL);
     list_init(&clients->idle);
-    *out = clients;
-    return 0;
+    return clients;
 }
 
 static void forget(struct clients *clients, struct client *client)

@@ -8,8 +8,7 @@
 struct clients;
 struct client;
 
-/* Errors: ERR_NOMEM. */
-int clients_create(const struct dispatch_client_limits *limits, struct clients **out);
+struct clients *clients_create(const struct dispatch_client_limits *limits);
 /* Everything that was counted must have been given back. Accepts NULL. */
 void clients_destroy(struct clients *clients);
 

@@ -1,7 +1,6 @@
 /* Walks over all files once, and proposes the removal of the obsolete ones. */
 #include "services/cluster/file_erasure.h"
 
-#include "base/errors.h"
 #include "chat/files/file_queries.h"
 #include "dispatch/awaited.h"
 #include "dispatch/handler.h"

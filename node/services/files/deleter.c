@@ -72,10 +72,10 @@ static void delete_objects(struct pass *pass)
     for (size_t i = 0; i < pass->count; i++) {
         char key[FILE_OBJECT_KEY_BYTES + 1];
         file_object_write_key(&pass->due[i], key);
-        (void)s3_delete(pass->bucket->s3, key, &waiter.events, &calls[i]);
+        s3_delete(pass->bucket->s3, key, &waiter.events, &calls[i]);
     }
     for (size_t i = 0; i < pass->count; i++) {
-        if (calls[i] != NULL && bucket_await(&waiter, calls[i]) == 0) {
+        if (bucket_await(&waiter, calls[i]) == 0) {
             pass->due[deleted++] = pass->due[i];
             pass->deleted_count += pass->is_first[i];
         } else {

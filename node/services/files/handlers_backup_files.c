@@ -50,18 +50,16 @@ static bool is_valid(const Raftogram__V1__BackupFilesRequest *request)
 }
 
 /* Starts the gets of the next few objects, so that small ones do not each wait for a round trip. */
-static int start_gets(struct sender *sender, size_t position)
+static void start_gets(struct sender *sender, size_t position)
 {
     const Raftogram__V1__BackupFilesRequest *request = sender->request;
-    int rc = 0;
     for (size_t next = sender->started_count;
-         rc == 0 && next < request->n_objects && next < position + GETS_MAX; next++) {
-        rc = s3_get(sender->waiter.bucket->s3, request->objects[next]->key, 0,
-                    request->objects[next]->size_bytes, &sender->waiter.events,
-                    &sender->gets[next % GETS_MAX]);
+         next < request->n_objects && next < position + GETS_MAX; next++) {
+        s3_get(sender->waiter.bucket->s3, request->objects[next]->key, 0,
+               request->objects[next]->size_bytes, &sender->waiter.events,
+               &sender->gets[next % GETS_MAX]);
         sender->started_count = next + 1;
     }
-    return rc;
 }
 
 /* Errors: those of S3 that do not blame the object, ERR_CLOSED. */
@@ -99,10 +97,8 @@ static int send_objects(struct dispatch_stream *stream, struct bucket *bucket,
     bucket_waiter_init(&sender->waiter, bucket);
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < request->n_objects; i++) {
-        rc = start_gets(sender, i);
-        if (rc == 0) {
-            rc = send_object(sender, i);
-        }
+        start_gets(sender, i);
+        rc = send_object(sender, i);
         s3_close(sender->gets[i % GETS_MAX]);
         sender->gets[i % GETS_MAX] = NULL;
     }

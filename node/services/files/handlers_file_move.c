@@ -86,9 +86,9 @@ static bool put_object(struct move *move, const struct spool *spool, struct byte
     struct s3_call *put = NULL;
     char key[FILE_OBJECT_KEY_BYTES + 1];
     file_object_write_key(&object, key);
-    int rc = s3_put(bucket->s3, key, spool->fd, spool->size_bytes, move->file.sha256.data,
-                    &move->waiter.events, &put);
-    rc = rc == 0 ? bucket_await(&move->waiter, put) : rc;
+    s3_put(bucket->s3, key, spool->fd, spool->size_bytes, move->file.sha256.data,
+           &move->waiter.events, &put);
+    int rc = bucket_await(&move->waiter, put);
     s3_close(put);
     if (rc != 0) {
         bucket_fail(bucket, &move->status);
@@ -125,8 +125,9 @@ static int copy_chunks(struct move *move, const struct file_object *object, uint
     struct s3_call *get = NULL;
     char key[FILE_OBJECT_KEY_BYTES + 1];
     file_object_write_key(object, key);
-    int rc = s3_get(move->files->bucket.s3, key, offset, file->size_bytes - offset,
-                    &move->waiter.events, &get);
+    s3_get(move->files->bucket.s3, key, offset, file->size_bytes - offset, &move->waiter.events,
+           &get);
+    int rc = 0;
     for (; rc == 0 && *next < file_count_chunks(file->size_bytes); ++*next) {
         rc = bucket_read_chunk(&move->waiter, get, file->size_bytes, buf_bytes(&move->sums), *next,
                                &move->chunk);

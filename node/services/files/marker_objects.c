@@ -28,8 +28,8 @@ static int get_hex(struct bucket_waiter *waiter, const uint8_t *cluster_id, uint
     for (int reads = 0; reads < S3_READS_MAX && rc == ERR_CORRUPT; reads++) {
         struct s3_call *get = NULL;
         char text[CLUSTER_ID_HEX_BYTES + 1] = "";
-        rc = s3_get(waiter->bucket->s3, object.key, 0, 2 * size, &waiter->events, &get);
-        rc = rc == 0 ? bucket_read(waiter, get, (uint8_t *)text, 2 * size) : rc;
+        s3_get(waiter->bucket->s3, object.key, 0, 2 * size, &waiter->events, &get);
+        rc = bucket_read(waiter, get, (uint8_t *)text, 2 * size);
         s3_close(get);
         rc = rc == 0 && !hex_read(text, size, out) ? ERR_CORRUPT : rc;
     }
@@ -50,10 +50,11 @@ static int put_hex(struct bucket_waiter *waiter, const uint8_t *cluster_id, stru
     if (fd < 0) {
         return ERR_IO;
     }
-    int rc = write(fd, text, size) == (ssize_t)size
-                 ? s3_put(waiter->bucket->s3, object.key, fd, size, digest, &waiter->events, &put)
-                 : ERR_IO;
-    rc = rc == 0 ? bucket_await(waiter, put) : rc;
+    int rc = ERR_IO;
+    if (write(fd, text, size) == (ssize_t)size) {
+        s3_put(waiter->bucket->s3, object.key, fd, size, digest, &waiter->events, &put);
+        rc = bucket_await(waiter, put);
+    }
     s3_close(put);
     close(fd);
     return rc;
@@ -90,8 +91,8 @@ int marker_list_others(struct bucket_waiter *waiter, const uint8_t *cluster_id,
     for (size_t i = 0; i < MARKER_LISTED_MAX && object.key[0] != '\0'; i++) {
         struct s3_call *list = NULL;
         uint8_t *id = out->cluster_ids[out->count];
-        rc = s3_list(waiter->bucket->s3, object.key, strlen(KEY_PREFIX), &waiter->events, &list);
-        rc = rc == 0 ? bucket_await(waiter, list) : rc;
+        s3_list(waiter->bucket->s3, object.key, strlen(KEY_PREFIX), &waiter->events, &list);
+        rc = bucket_await(waiter, list);
         object = rc == 0 ? s3_listed(list) : (struct s3_object){0};
         s3_close(list);
         if (i == 0 && s3_is_refusal(rc)) {

@@ -50,15 +50,15 @@ static uint64_t wanted_bytes(const struct step *step, const struct probe *probe)
     return step->check->is_quick ? 1 : probe->size_bytes;
 }
 
-static int start_get(struct step *step, struct probe *probe)
+static void start_get(struct step *step, struct probe *probe)
 {
     const uint64_t size = wanted_bytes(step, probe);
     char key[FILE_OBJECT_KEY_BYTES + 1];
     file_object_write_key(&probe->object, key);
     s3_close(probe->get);
     probe->get = NULL;
-    return s3_get(step->waiter.bucket->s3, key, probe->size_bytes - size, size,
-                  &step->waiter.events, &probe->get);
+    s3_get(step->waiter.bucket->s3, key, probe->size_bytes - size, size, &step->waiter.events,
+           &probe->get);
 }
 
 /* Adds the size of the get to `bytes`. */
@@ -67,7 +67,7 @@ static int start_probe(struct step *step, const uint8_t *id, uint64_t *bytes)
     struct probe *probe = &step->probes[step->probe_count];
     int rc = find_object(step, id, probe);
     if (rc == 0 && probe->size_bytes > 0) {
-        rc = start_get(step, probe);
+        start_get(step, probe);
         *bytes += wanted_bytes(step, probe);
     }
     step->probe_count += rc == 0;
@@ -100,8 +100,8 @@ static bool finish_probe(struct step *step, struct probe *probe)
     }
     rc = probe->get != NULL ? read_object(step, probe) : 0;
     for (int reads = 1; reads < S3_READS_MAX && s3_is_damage(rc); reads++) {
-        rc = start_get(step, probe);
-        rc = rc == 0 ? read_object(step, probe) : rc;
+        start_get(step, probe);
+        rc = read_object(step, probe);
     }
     if (s3_is_damage(rc)) {
         struct probe now = *probe;

@@ -86,14 +86,13 @@ static int open_reader(struct bucket *bucket, const struct dispatch_call *call,
     char key[FILE_OBJECT_KEY_BYTES + 1];
     file_object_write_key(&reader->object, key);
     int rc = chat_read_file_sums(bucket->dispatch->chat, piece->id, &reader->sums);
-    if (rc == 0) {
-        rc = s3_get(bucket->s3, key, reader->position, reader->end - reader->position, &events,
-                    &reader->get);
-    }
     if (rc != 0) {
         dispatch_download_finish(download);
+        return rc;
     }
-    return rc;
+    s3_get(bucket->s3, key, reader->position, reader->end - reader->position, &events,
+           &reader->get);
+    return 0;
 }
 
 /* `filled` bytes of the piece have been read. */

@@ -61,15 +61,11 @@ bool dispatch_upload_check(const struct dispatch *dispatch, const struct dispatc
 static struct dispatch_upload *create(struct dispatch *dispatch,
                                       const struct dispatch_upload_head *head)
 {
-    struct file_hash *hashing = file_hash_create();
-    if (hashing == NULL) {
-        return NULL;
-    }
     struct dispatch_upload *upload = NEW(*upload);
     upload->uploads = dispatch_state_of(dispatch, &files_service);
     upload->action = head->action;
     upload->is_import = head->is_import;
-    upload->hashing = hashing;
+    upload->hashing = file_hash_create();
     upload->created_ns = clock_monotonic_ns(clock_system());
     upload->is_ended =
         head->action != DISPATCH_UPLOAD_WHOLE && head->action != DISPATCH_UPLOAD_APPEND;
@@ -97,7 +93,7 @@ static struct dispatch_upload *create(struct dispatch *dispatch,
                                       head->content_type.size > 0
                                           ? head->content_type
                                           : bytes_of_text("application/octet-stream")};
-    (void)file_row_fill(&upload->row, &file);
+    file_row_fill(&upload->row, &file);
     return upload;
 }
 
@@ -117,10 +113,6 @@ int dispatch_upload_open(struct dispatch *dispatch, const struct dispatch_caller
         goto leave;
     }
     struct dispatch_upload *upload = create(dispatch, head);
-    if (upload == NULL) {
-        dispatch_status_of_error(ERR_NOMEM, status);
-        goto leave;
-    }
     upload->client = client;
     upload->uploader = uploader;
     upload->owner = dispatch_owner_of(caller);

@@ -48,7 +48,7 @@ static void end_spool(struct dispatch_upload *upload, struct dispatch_status *st
     }
 }
 
-static void start_put(struct dispatch_upload *upload, struct dispatch_status *status)
+static void start_put(struct dispatch_upload *upload)
 {
     const struct s3_events events = {
         .changed = put_changed, .context = upload, .person = upload->owner};
@@ -56,11 +56,8 @@ static void start_put(struct dispatch_upload *upload, struct dispatch_status *st
         file_object_of(upload->id, (struct bytes){upload->tag, FILE_TAG_BYTES});
     char key[FILE_OBJECT_KEY_BYTES + 1];
     file_object_write_key(&object, key);
-    int rc = s3_put(upload->uploads->bucket->s3, key, upload->spool.fd, upload->spool.size_bytes,
-                    upload->sha256, &events, &upload->put);
-    if (rc != 0) {
-        dispatch_status_of_error(rc, status);
-    }
+    s3_put(upload->uploads->bucket->s3, key, upload->spool.fd, upload->spool.size_bytes,
+           upload->sha256, &events, &upload->put);
 }
 
 /* Does what the phase asks for, and returns the next one. */
@@ -76,7 +73,7 @@ static enum upload_phase work_on(struct dispatch_upload *upload, enum upload_pha
         return UPLOAD_SPOOLED;
     }
     if (phase == UPLOAD_NAMED) {
-        start_put(upload, status);
+        start_put(upload);
         return UPLOAD_PUTTING;
     }
     int rc = s3_poll(upload->put);

@@ -84,7 +84,7 @@ static int adopt(struct chat *chat, struct dispatch_upload *upload, const struct
     const struct bytes channel_id = conversation_plain_id(file->channel_id);
     const struct message_file described = {upload->id, upload->sha256, 0, file->name,
                                            file->content_type};
-    (void)file_row_fill(&upload->row, &described);
+    file_row_fill(&upload->row, &described);
     memcpy(upload->channel_id, channel_id.data, channel_id.size);
     upload->announced_bytes = file_is_open(file) ? file->length_bytes : file->size_bytes;
     upload->found = (struct found_upload){.offset = file->size_bytes,

@@ -13,11 +13,9 @@ extern const struct method_row hook_methods[];
 static int start(struct dispatch *dispatch, void *state)
 {
     struct hook_state *hooks = state;
-    const int rc = clients_create(&dispatch->options.per_hook, &hooks->rates);
-    if (rc == 0) {
-        hooks->sender = hook_sender_create(dispatch);
-    }
-    return rc;
+    hooks->rates = clients_create(&dispatch->options.per_hook);
+    hooks->sender = hook_sender_create(dispatch);
+    return 0;
 }
 
 static void stop(void *state)

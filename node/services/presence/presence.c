@@ -83,11 +83,8 @@ int presences_start(struct dispatch *dispatch, void *state)
         .context = presences,
     };
     random_bytes(&options.seed, sizeof(options.seed));
-    int rc = presence_create(&options, &presences->presence);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = mailbox_init(&presences->mailbox);
+    presences->presence = presence_create(&options);
+    int rc = mailbox_init(&presences->mailbox);
     if (rc != 0) {
         goto destroy_presence;
     }

@@ -1,7 +1,6 @@
 /* Decides which node serves a bot. A lease is never renewed, so an idle bot writes nothing. Its
  * holder shows a sign of life through presence instead, and a node that misses the sign takes the
  * lease. If it is mistaken, events are repeated until the former holder has applied that entry. */
-#include "base/errors.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "chat/channels/channel_news.h"

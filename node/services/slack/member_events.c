@@ -7,7 +7,6 @@
 #include "services/channel_names/channel_names.h"
 #include "services/slack/relay_internal.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 struct member_batch {

@@ -33,7 +33,7 @@ static void test_requests_from_several_threads_share_one_rate(void **state)
 {
     const struct dispatch_client_limits limits = {.requests_per_second = 1, .burst = BURST};
     struct clients *clients;
-    assert_int_equal(clients_create(&limits, &clients), 0);
+    clients = clients_create(&limits);
     const uint64_t begun_ns = clock_monotonic_ns(clock_system());
     pthread_t threads[THREADS];
     for (size_t i = 0; i < THREADS; i++) {

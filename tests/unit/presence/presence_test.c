@@ -59,7 +59,7 @@ static void start(int i)
                                              .send = carry,
                                              .context = node,
                                              .seed = now_ns + 7u * (unsigned)i};
-    assert_int_equal(presence_create(&options, &node->presence), 0);
+    node->presence = presence_create(&options);
 }
 
 static void take_inbox(struct test_node *node)
@@ -603,7 +603,7 @@ static void test_users_of_the_highest_member_number_are_present(void **state)
     const struct presence_options options = {.self = CLUSTER_MEMBERS_MAX - 1,
                                              .member_count = CLUSTER_MEMBERS_MAX};
     presence_destroy(nodes[0].presence);
-    assert_int_equal(presence_create(&options, &nodes[0].presence), 0);
+    nodes[0].presence = presence_create(&options);
     struct client ann;
     join(&ann, 0, "ann");
     expect_users(0, "ann");

@@ -100,7 +100,7 @@ static void test_destroy_runs_what_was_not_due(void **state)
 static void test_a_sharing_loop_runs_its_own_posts_when_it_is_destroyed(void **state)
 {
     struct rpc_loop *sharing;
-    assert_int_equal(rpc_loop_share(loop, &sharing), 0);
+    sharing = rpc_loop_share(loop);
     struct job of_host = {.number = 1};
     struct job of_sharing = {.number = 0};
     uint64_t never_ns = now_ns() + 3600 * NS_PER_S;

@@ -33,9 +33,9 @@ static void open_pair(struct pair *pair, enum tls_protocol protocol)
     *pair = (struct pair){0};
     make_certificate(&pair->certificate, "DNS:one.example.com", 1, 3600);
     assert_int_equal(tls_create(&pair->certificate.files, &pair->tls, error, sizeof(error)), 0);
-    assert_int_equal(tls_port_create(pair->tls, protocol, &pair->port), 0);
+    pair->port = tls_port_create(pair->tls, protocol);
     open_socket(pair->fds);
-    assert_int_equal(tls_connection_create(pair->port, pair->fds[0], &pair->server), 0);
+    pair->server = tls_connection_create(pair->port, pair->fds[0]);
     pair->context = SSL_CTX_new(TLS_client_method());
     SSL_CTX_set_mode(pair->context, SSL_MODE_ENABLE_PARTIAL_WRITE);
 }
@@ -158,7 +158,7 @@ static void test_a_few_connections_with_large_records_get_a_large_buffer(void **
     open_pair(&pair, TLS_HTTP1);
     for (int i = 0; i < COUNT; i++) {
         open_socket(fds[i]);
-        assert_int_equal(tls_connection_create(pair.port, fds[i][0], &servers[i]), 0);
+        servers[i] = tls_connection_create(pair.port, fds[i][0]);
         clients[i] = begin_client(&pair, fds[i][1]);
         shake_hands(&pair, servers[i], clients[i]);
         assert_false(reads_ahead(servers[i], clients[i], fds[i][0]));
@@ -215,7 +215,7 @@ static struct tls_connection *begin_stalled(struct pair *pair, int fds[2])
     struct tls_connection *connection;
     char byte;
     open_socket(fds);
-    assert_int_equal(tls_connection_create(pair->port, fds[0], &connection), 0);
+    connection = tls_connection_create(pair->port, fds[0]);
     assert_int_equal(write(fds[1], "\x16\x03", 2), 2); /* the beginning of a ClientHello */
     tls_port_begin_round(pair->port);
     assert_int_equal(tls_receive(connection, &byte, 1), -1);
@@ -331,7 +331,7 @@ static void test_a_reload_is_for_new_connections(void **state)
     assert_int_equal(tls_prepare(&next.files, &identity, error, sizeof(error)), 0);
     tls_commit(pair.tls, identity);
     open_socket(fds);
-    assert_int_equal(tls_connection_create(pair.port, fds[0], &server), 0);
+    server = tls_connection_create(pair.port, fds[0]);
     SSL *client = begin_client(&pair, fds[1]);
     shake_hands(&pair, server, client);
     assert_int_equal(serial_of(client), 2);

@@ -40,7 +40,7 @@ static void start_node(void)
 {
     char error[512] = "";
     assert_int_equal(tls_create(&t.files, &t.tls, error, sizeof(error)), 0);
-    assert_int_equal(tls_port_create(t.tls, TLS_HTTP1, &t.port), 0);
+    t.port = tls_port_create(t.tls, TLS_HTTP1);
 }
 
 static void stop_node(void)
@@ -129,7 +129,7 @@ static enum outcome reconnect(void)
     char byte;
     struct tls_connection *server;
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds), 0);
-    assert_int_equal(tls_connection_create(t.port, fds[0], &server), 0);
+    server = tls_connection_create(t.port, fds[0]);
     SSL *client = SSL_new(t.context);
     assert_int_equal(SSL_set_fd(client, fds[1]), 1);
     if (t.session != NULL) {
