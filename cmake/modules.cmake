@@ -3,6 +3,8 @@
 include(CheckCCompilerFlag)
 include(CheckLinkerFlag)
 
+include(CheckCCompilerFlag)
+
 set(RAFTOGRAM_WARNINGS -Wall -Wextra -Wpedantic -Wshadow -Wstrict-prototypes -Wmissing-prototypes
     -Wpointer-arith -Wundef -Wvla -Wwrite-strings -Wformat=2 -Wno-unused-parameter)
 if(RAFTOGRAM_WERROR)

@@ -56,7 +56,7 @@ def check_symbols(program, is_optimised):
     if "__stack_chk_fail" not in wanted:
         lacks.append("does not check its stack (-fstack-protector-strong)")
     if is_optimised and not any(name.endswith("_chk") for name in wanted):
-        lacks.append("calls no checked function of glibc (-D_FORTIFY_SOURCE=2)")
+        lacks.append("calls no checked function of glibc (-D_FORTIFY_SOURCE=3)")
     return lacks
 
 
