@@ -31,7 +31,8 @@ void arena_finish(struct arena *arena)
 
 static void ask_to_grow(struct arena *arena, size_t bytes)
 {
-    if (arena->may_grow != NULL && !arena->may_grow(arena, arena->size_bytes + bytes)) {
+    if (!arena->has_failed && arena->may_grow != NULL &&
+        !arena->may_grow(arena, arena->size_bytes + bytes)) {
         arena->has_failed = true;
     }
 }
@@ -67,9 +68,7 @@ static void *take_small(struct arena *arena, size_t size, size_t alignment)
 static void *take_large(struct arena *arena, size_t size)
 {
     arena->has_failed |= size > BUF_MAX_BYTES;
-    if (!arena->has_failed) {
-        ask_to_grow(arena, size);
-    }
+    ask_to_grow(arena, size);
     struct arena_block *block = arena->has_failed ? NULL : calloc(1, sizeof(*block) + size);
     if (block == NULL) {
         arena->has_failed = true;

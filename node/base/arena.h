@@ -19,7 +19,8 @@ struct arena {
     struct arena_block *blocks; /* the first has the free space */
     size_t size_bytes;          /* of all blocks */
     bool has_failed;
-    /* Optional. Gets the size that the arena is about to grow to, and returns false to fail it. */
+    /* Optional. Gets the size that the arena is about to grow to, and returns false to fail it. A
+     * failed arena does not ask again. */
     bool (*may_grow)(struct arena *arena, size_t size_bytes);
 };
 

@@ -19,34 +19,59 @@ ProtobufCBinaryData proto_bytes(struct arena *arena, struct bytes bytes)
     return (ProtobufCBinaryData){copy.size, unconst(copy.data)};
 }
 
+/* Reads a pointer of any type. */
+static void *load_pointer(const void *address)
+{
+    void *pointer;
+    memcpy((void *)&pointer, address, sizeof(pointer));
+    return pointer;
+}
+
 /* A message has no room for the capacity of an array, so that is the next power of two. */
 static bool is_full(size_t count)
 {
     return count == 0 || (count >= CAPACITY_MIN && (count & (count - 1)) == 0);
 }
 
+/* Moves the `count` items of `*array` to where `wanted` fit. Returns the new array, or NULL. */
+static uint8_t *grow(struct arena *arena, void *array, size_t count, size_t wanted, size_t size)
+{
+    size_t capacity = CAPACITY_MIN;
+    while (capacity < wanted) {
+        capacity *= 2;
+    }
+    uint8_t *grown = arena_array(arena, capacity, size);
+    if (grown != NULL && count > 0) {
+        memcpy(grown, load_pointer(array), count * size);
+    }
+    if (grown != NULL) {
+        memcpy(array, (const void *)&grown, sizeof(grown));
+    }
+    return grown;
+}
+
 void proto_append(struct arena *arena, void *array, size_t *count, const void *item, size_t size)
 {
-    uint8_t *items;
-    memcpy((void *)&items, array, sizeof(items)); /* a pointer of any type */
-    if (is_full(*count)) {
-        uint8_t *grown = arena_array(arena, *count > 0 ? *count * 2 : CAPACITY_MIN, size);
-        if (grown == NULL) {
-            return;
-        }
-        items = *count > 0 ? memcpy(grown, items, *count * size) : grown;
-        memcpy(array, (const void *)&items, sizeof(items));
+    uint8_t *items =
+        is_full(*count) ? grow(arena, array, *count, *count + 1, size) : load_pointer(array);
+    if (items != NULL) {
+        memcpy(items + (*count)++ * size, item, size);
     }
-    memcpy(items + (*count)++ * size, item, size);
 }
 
 void proto_append_texts(struct arena *arena, char ***array, size_t *count, struct bytes list)
 {
     list = arena_copy(arena, list);
-    for (size_t at = 0; at < list.size;) {
-        const char *text = (const char *)list.data + at;
-        proto_append(arena, (void *)array, count, (const void *)&text, sizeof(text));
-        at += strlen(text) + 1;
+    const char *const end = (const char *)list.data + list.size;
+    size_t total = *count;
+    for (const char *text = list.data; text < end; text += strlen(text) + 1) {
+        total++;
+    }
+    if (total == *count || !grow(arena, (void *)array, *count, total, sizeof(char *))) {
+        return;
+    }
+    for (const char *text = list.data; text < end; text += strlen(text) + 1) {
+        (*array)[(*count)++] = unconst(text);
     }
 }
 
@@ -72,7 +97,5 @@ void *proto_add_message(struct arena *arena, ProtobufCMessage *parent, const cha
 
 void proto_free_at(void *pointer)
 {
-    void *message;
-    memcpy((void *)&message, pointer, sizeof(message));
-    protobuf_c_message_free_unpacked(message, NULL);
+    protobuf_c_message_free_unpacked(load_pointer(pointer), NULL);
 }

@@ -83,7 +83,7 @@ struct work {
      * limits.memory. If an allocation fails, dispatch responds with an error instead of submitting
      * the command or sending the response. */
     struct arena arena;
-    struct budget_claim arena_claim;
+    uint64_t arena_charged_bytes;
     struct buf caller;  /* the encoded caller, for forwarding; then the admin event */
     struct buf command; /* the encoded command or scratch memory of a read, then result items */
     /* Set by prepare() if the call needs neither the log nor a read barrier. applied() then

@@ -49,6 +49,7 @@ static bool take(struct dispatch_call *call, enum budget_use use, uint64_t bytes
     return true;
 }
 
+/* The bytes are not attributed to the caller, whose own response would otherwise make it heavy. */
 bool response_memory_charge(struct arena *arena, size_t size_bytes)
 {
     struct work *work = CONTAINER_OF(arena, struct work, arena);
@@ -56,10 +57,15 @@ bool response_memory_charge(struct arena *arena, size_t size_bytes)
     if (call->memory == NULL) {
         return true;
     }
-    const uint32_t owner = dispatch_owner_of(&call->caller);
-    budget_charge(call->memory, &work->arena_claim, owner, size_bytes);
-    return !may_refuse(call) || size_bytes <= ARENA_SMALL_BYTES_MAX ||
-           budget_has_room(call->memory, owner, use_of(size_bytes));
+    const uint64_t bytes = size_bytes - arena->size_bytes;
+    if (!may_refuse(call) || size_bytes <= ARENA_SMALL_BYTES_MAX) {
+        budget_take_over(call->memory, bytes);
+    } else if (!budget_take_for(call->memory, dispatch_owner_of(&call->caller), use_of(size_bytes),
+                                bytes)) {
+        return false;
+    }
+    work->arena_charged_bytes += bytes;
+    return true;
 }
 
 bool response_memory_reserve(struct dispatch_call *call, const ProtobufCMessage *response,

@@ -87,8 +87,8 @@ void dispatch_finish_work(struct work *work, const ProtobufCMessage *response)
     principal_drop(principal);
     protobuf_c_message_free_unpacked(request, NULL);
     work_keep(work, NULL, NULL);
-    if (work->arena_claim.bytes > 0) {
-        budget_release(memory, &work->arena_claim);
+    if (work->arena_charged_bytes > 0) {
+        budget_give(memory, work->arena_charged_bytes);
     }
     arena_finish(&work->arena);
     buf_finish(&work->command);
@@ -108,8 +108,10 @@ void work_respond(struct work *work, int rc, const ProtobufCMessage *response)
 
 void work_respond_empty(struct work *work)
 {
+    const ProtobufCMessageDescriptor *type = work->call->method->output;
+    const ProtobufCMessage empty = PROTOBUF_C_MESSAGE_INIT(type);
     if (!work_refuse_result(work)) {
-        dispatch_finish_work(work, proto_new(&work->arena, work->call->method->output));
+        dispatch_finish_work(work, type->n_fields == 0 ? &empty : proto_new(&work->arena, type));
     }
 }
 

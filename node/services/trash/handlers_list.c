@@ -242,6 +242,7 @@ static void run_slice(struct reader_job *job, struct reader *reader)
     }
     if (rc == 0 && list->source == SOURCE_COUNT) {
         rc = fill_response(work, list);
+        rc = rc == ERR_BUSY && work->arena.has_failed ? ERR_NOMEM : rc;
         if (rc != ERR_BUSY) {
             work_respond(work, rc, &list->response.base);
             return;

@@ -84,6 +84,8 @@ static void test_without_memory_only_a_large_read_is_refused(void **state)
     budget_take_over(&memory, LIMIT_BYTES);
     assert_refused(call(DISPATCH_READ_HISTORY, prepare_local, LARGE_BYTES),
                    DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED");
+    assert_int_equal(used_in_call, LIMIT_BYTES);
+    assert_int_equal(memory.refused_total, 1); /* stalled connections are reclaimed by this count */
     free_message(assert_ok(call(DISPATCH_READ_HISTORY, prepare_local, 4000)));
     free_message(assert_ok(call(DISPATCH_CREATE_CHANNEL, prepare_local, LARGE_BYTES)));
     assert_int_equal(budget_used(&memory), LIMIT_BYTES);
