@@ -104,13 +104,11 @@ describe('outside the checkout', { concurrency: 3 }, () => {
     async python(cwd, isFromGit) {
       await run(['python3', '-m', 'venv', '--without-pip', 'venv'], { cwd });
       const python = join(cwd, 'venv/bin/python');
-      // The wheel gets the tests' dependencies, and the git URL the oldest that it allows. Those have no wheels for a
-      // later Python than Debian 12's.
-      const hasOldWheels = (await run([python, '--version'])).startsWith('Python 3.11.');
+      // The wheel gets the tests' dependencies, and the git URL the oldest that it allows.
       const [dependencies] = /^dependencies = \[[^]*?\]$/m.exec(read('clients/python/pyproject.toml'));
-      const oldest = hasOldWheels
-        ? [...dependencies.matchAll(/"([\w-]+) *>= *([\d.]+)/g)].map(([, name, version]) => `${name}==${version}`)
-        : [];
+      const oldest = [...dependencies.matchAll(/"([\w-]+) *>= *([\d.]+)/g)].map(
+        ([, name, version]) => `${name}==${version}`,
+      );
       const wanted = isFromGit
         ? [`git+file://${repository}#subdirectory=clients/python`, ...oldest]
         : [packageFile('.whl')];

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import { buffer } from 'node:stream/consumers';
-import ece from 'http_ece';
+import * as ece from 'http_ece';
 import { until } from './cluster.mjs';
 
 export const CONTACT = 'mailto:admin@example.com';
