@@ -6,7 +6,8 @@
  *
  * The items are the first repeated field of the response, and an item's id is its first field. The
  * pager follows next_page_token with page_token, or else has_more with after_*. It writes that
- * field and `limit` into the request, which must therefore not be const. */
+ * field and `limit` into the request, which must therefore not be const. If the first repeated
+ * field is not the list, as in GetMailStatus, use only pager_next(), and no limit. */
 #ifndef RAFTOGRAM_CTL_PAGER_H
 #define RAFTOGRAM_CTL_PAGER_H
 

@@ -714,12 +714,14 @@ int import_history(struct importer *importer, struct carrier *carrier)
     const struct source_contents *contents = importer->contents;
     const size_t count = contents->conversation_count;
     SCOPED(history)
-    history = {.importer = importer,
-               .carrier = carrier,
-               .batches = batches_create(importer),
-               .cursors = calloc(count + 1, sizeof(struct cursor)),
-               .reached_ms = calloc(count + 1, sizeof(uint64_t)),
-               .agenda.entries = calloc(count + 1, sizeof(struct agenda_entry))};
+    history = {
+        .importer = importer,
+        .carrier = carrier,
+        .batches = batches_create(importer),
+        .cursors = calloc(count + 1, sizeof(struct cursor)),
+        .reached_ms = calloc(count + 1, sizeof(uint64_t)),
+        .agenda.entries = calloc(count + 1, sizeof(struct agenda_entry)),
+    };
     if (history.cursors == NULL || history.reached_ms == NULL || history.agenda.entries == NULL) {
         return importer_fail_without_memory();
     }

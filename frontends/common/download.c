@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/errors.h"
-#include "common/session.h"
+#include "base/memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -107,7 +107,8 @@ static ProtobufCMessage *create_request(const struct download *download, uint64_
     if (file_id == NULL) {
         return NULL;
     }
-    Raftogram__V1__DownloadFileRequest *request = client_new_request(DISPATCH_DOWNLOAD_FILE);
+    Raftogram__V1__DownloadFileRequest *request = NEW(Raftogram__V1__DownloadFileRequest);
+    raftogram__v1__download_file_request__init(request);
     request->file_id = file_id;
     request->offset = download->offset;
     request->length = length;

@@ -9,6 +9,7 @@
 #ifndef RAFTOGRAM_SLACK_CALL_H
 #define RAFTOGRAM_SLACK_CALL_H
 
+#include "base/memory.h"
 #include "common/errand.h"
 #include "common/lookups.h"
 #include "slack/slack.h"
@@ -132,7 +133,8 @@ struct slack_state_kind {
     size_t size_bytes;
     void (*finish)(void *state); /* when the call ends; may be NULL */
 };
-/* Returns the call's state of this kind, which begins zeroed, and is small (memory.h). */
+#define SLACK_STATE_KIND(type, finish) {SIZE_WITHIN(type, MEMORY_SMALL_BYTES_MAX / 2), (finish)}
+/* Returns the call's state of this kind, which begins zeroed. */
 [[gnu::returns_nonnull]] void *slack_state(struct slack_call *call,
                                            const struct slack_state_kind *kind);
 /* Takes ownership of `value` until the call ends, and returns it. NULL sets lacks_memory. */

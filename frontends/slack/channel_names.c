@@ -13,7 +13,7 @@ struct naming {
     json_t *asked[NAMES_AT_ONCE];
 };
 
-static const struct slack_state_kind kind = {.size_bytes = sizeof(struct naming)};
+static const struct slack_state_kind kind = SLACK_STATE_KIND(struct naming, NULL);
 
 static const char *id_of(const json_t *conversation)
 {

@@ -24,7 +24,7 @@ static void finish(void *state)
     slack_place_finish(&((struct response *)state)->place);
 }
 
-static const struct slack_state_kind response_kind = {sizeof(struct response), finish};
+static const struct slack_state_kind response_kind = SLACK_STATE_KIND(struct response, finish);
 
 /* Where the person has seen the button, or typed the command. */
 static const char *shown_in(const struct ticket_response *interaction)

@@ -28,7 +28,8 @@ static void finish_sending(void *state)
     slack_layout_finish(&((struct sending *)state)->layout);
 }
 
-static const struct slack_state_kind sending_kind = {sizeof(struct sending), finish_sending};
+static const struct slack_state_kind sending_kind =
+    SLACK_STATE_KIND(struct sending, finish_sending);
 
 void slack_new_message_id(char out[SLACK_MESSAGE_ID_BYTES])
 {

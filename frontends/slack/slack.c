@@ -37,7 +37,7 @@ static void drop_body(struct served *served)
     served->arriving_bytes = 0;
 }
 
-static const struct slack_state_kind served_kind = {.size_bytes = sizeof(struct served)};
+static const struct slack_state_kind served_kind = SLACK_STATE_KIND(struct served, NULL);
 
 /* ---- the connection ---- */
 

@@ -15,7 +15,7 @@ static void finish_target(void *state)
     slack_place_finish(&((struct target *)state)->place);
 }
 
-static const struct slack_state_kind target_kind = {sizeof(struct target), finish_target};
+static const struct slack_state_kind target_kind = SLACK_STATE_KIND(struct target, finish_target);
 
 struct slack_place *slack_target(struct slack_call *call)
 {

@@ -48,7 +48,7 @@ static void leave(void *state)
     }
 }
 
-static const struct slack_state_kind update_kind = {sizeof(struct update), leave};
+static const struct slack_state_kind update_kind = SLACK_STATE_KIND(struct update, leave);
 
 static uint64_t key_of(struct slack_call *call)
 {

@@ -27,7 +27,7 @@ static void on_signed(struct slack_tickets *tickets)
 
 static void sign(struct slack_call *call)
 {
-    static const struct slack_state_kind kind = {.size_bytes = sizeof(struct opening)};
+    static const struct slack_state_kind kind = SLACK_STATE_KIND(struct opening, NULL);
     const Raftogram__V1__UserResponse *caller = call->exchange.response;
     if (caller->user == NULL || !caller->user->is_bot) {
         slack_fail(call, "not_allowed_token_type", "Socket Mode needs a bot's API token");

@@ -16,7 +16,7 @@ static void finish(void *state)
     arena_finish(&((struct setting *)state)->arena);
 }
 
-static const struct slack_state_kind setting_kind = {sizeof(struct setting), finish};
+static const struct slack_state_kind setting_kind = SLACK_STATE_KIND(struct setting, finish);
 
 static struct setting *begin(struct slack_call *call)
 {

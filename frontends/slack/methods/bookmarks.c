@@ -9,7 +9,7 @@ struct bookmark {
     struct dispatch_status refusal; /* of its pin */
 };
 
-static const struct slack_state_kind bookmark_kind = {.size_bytes = sizeof(struct bookmark)};
+static const struct slack_state_kind bookmark_kind = SLACK_STATE_KIND(struct bookmark, NULL);
 
 static void on_withdrawn(struct slack_call *call)
 {

@@ -17,7 +17,7 @@ struct post {
     struct lookup_member member;
 };
 
-static const struct slack_state_kind post_kind = {.size_bytes = sizeof(struct post)};
+static const struct slack_state_kind post_kind = SLACK_STATE_KIND(struct post, NULL);
 
 static struct post *post_of(struct slack_call *call)
 {

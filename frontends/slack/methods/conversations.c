@@ -39,7 +39,8 @@ static void finish_conversation(void *state)
     slack_content_finish(&((struct conversation *)state)->topic);
 }
 
-static const struct slack_state_kind kind = {sizeof(struct conversation), finish_conversation};
+static const struct slack_state_kind kind =
+    SLACK_STATE_KIND(struct conversation, finish_conversation);
 
 static const Raftogram__V1__Channel *channel_of(struct slack_call *call)
 {

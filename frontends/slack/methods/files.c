@@ -32,7 +32,7 @@ static void finish(void *state)
     slack_place_finish(&((struct files *)state)->place);
 }
 
-static const struct slack_state_kind files_kind = {sizeof(struct files), finish};
+static const struct slack_state_kind files_kind = SLACK_STATE_KIND(struct files, finish);
 
 /* ---- files.getUploadURLExternal ---- */
 

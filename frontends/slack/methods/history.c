@@ -49,7 +49,7 @@ static void finish_history(void *state)
     slack_place_finish(&history->place);
 }
 
-static const struct slack_state_kind kind = {sizeof(struct history), finish_history};
+static const struct slack_state_kind kind = SLACK_STATE_KIND(struct history, finish_history);
 
 /* ---- the page ---- */
 

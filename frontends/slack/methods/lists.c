@@ -30,7 +30,7 @@ struct listing {
     char after[LOOKUP_ID_BYTES_MAX + 1];
 };
 
-static const struct slack_state_kind kind = {sizeof(struct listing), NULL};
+static const struct slack_state_kind kind = SLACK_STATE_KIND(struct listing, NULL);
 
 static bool is_wanted(struct slack_call *call, const struct listing *listing,
                       const Raftogram__V1__Channel *channel)

@@ -14,8 +14,8 @@ static void finish_validation(void *state)
     json_decref(((struct validation *)state)->app);
 }
 
-static const struct slack_state_kind validation_kind = {sizeof(struct validation),
-                                                        finish_validation};
+static const struct slack_state_kind validation_kind =
+    SLACK_STATE_KIND(struct validation, finish_validation);
 
 static void read_manifest(struct slack_call *call)
 {

@@ -72,7 +72,8 @@ static void finish_listing(void *state)
     slack_messages_finish(&listing->messages);
 }
 
-static const struct slack_state_kind listing_kind = {sizeof(struct listing), finish_listing};
+static const struct slack_state_kind listing_kind =
+    SLACK_STATE_KIND(struct listing, finish_listing);
 
 static void end_list(struct slack_call *call)
 {

@@ -22,7 +22,8 @@ static void finish_reacting(void *state)
     slack_messages_finish(&((struct reacting *)state)->messages);
 }
 
-static const struct slack_state_kind reacting_kind = {sizeof(struct reacting), finish_reacting};
+static const struct slack_state_kind reacting_kind =
+    SLACK_STATE_KIND(struct reacting, finish_reacting);
 
 static struct bytes emoji_of(const struct slack_call *call)
 {

@@ -105,7 +105,8 @@ static void finish_listing(void *state)
     slack_place_finish(&listing->place);
 }
 
-static const struct slack_state_kind listing_kind = {sizeof(struct listing), finish_listing};
+static const struct slack_state_kind listing_kind =
+    SLACK_STATE_KIND(struct listing, finish_listing);
 
 static json_t *text_json(const Raftogram__V1__SendMessageRequest *message)
 {

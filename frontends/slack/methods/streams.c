@@ -30,7 +30,7 @@ static void finish_piece(void *state)
     slack_messages_finish(&piece->described);
 }
 
-static const struct slack_state_kind piece_kind = {sizeof(struct piece), finish_piece};
+static const struct slack_state_kind piece_kind = SLACK_STATE_KIND(struct piece, finish_piece);
 
 static struct piece *piece_of(struct slack_call *call)
 {

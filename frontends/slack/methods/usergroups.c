@@ -34,7 +34,7 @@ static void read_groups(struct slack_call *call, const char *after, uint32_t lim
 
 /* ---- usergroups.list ---- */
 
-static const struct slack_state_kind listed_bytes_kind = {.size_bytes = sizeof(size_t)};
+static const struct slack_state_kind listed_bytes_kind = SLACK_STATE_KIND(size_t, NULL);
 
 static json_t *group_json(const Raftogram__V1__Group *group)
 {

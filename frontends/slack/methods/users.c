@@ -22,8 +22,8 @@ static void finish_description(void *state)
     json_decref(((struct description *)state)->users);
 }
 
-static const struct slack_state_kind description_kind = {sizeof(struct description),
-                                                         finish_description};
+static const struct slack_state_kind description_kind =
+    SLACK_STATE_KIND(struct description, finish_description);
 
 /* `offsets` has those that were found before. A zone that this node lacks counts as UTC. */
 static int32_t find_offset(const Raftogram__V1__User *user, json_t *offsets)

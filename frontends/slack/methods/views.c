@@ -31,7 +31,7 @@ static void finish(void *state)
     json_decref(setting->described);
 }
 
-static const struct slack_state_kind setting_kind = {sizeof(struct setting), finish};
+static const struct slack_state_kind setting_kind = SLACK_STATE_KIND(struct setting, finish);
 
 static struct setting *begin(struct slack_call *call,
                              Raftogram__V1__SetViewRequest__Operation operation)

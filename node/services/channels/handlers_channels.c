@@ -407,9 +407,9 @@ static bool update_channel_event(const struct command *command, struct admin_eve
 
 const struct method_row channel_methods[] = {
     METHOD(CREATE_CHANNEL, "CreateChannel", AUTH_CREATE, METHOD_WRITES | METHOD_AUDITED,
-           create_channel_prepare, create_channel_applied,
-           .forbidden = "this channel id is not available: choose another",
-           .activity = "Creating a channel"), /* said to outsiders too */
+           create_channel_prepare, create_channel_applied, .activity = "Creating a channel",
+           .forbidden =
+               "this channel id is not available: choose another"), /* said to outsiders too */
     METHOD(LIST_CHANNELS, "ListChannels", AUTH_READ, METHOD_LISTS | METHOD_COMPRESSIBLE,
            list_channels_prepare, work_finish_with_outcome, list_channels_read,
            .action = CHANNEL_SEE),

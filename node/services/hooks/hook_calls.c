@@ -6,7 +6,6 @@
 
 static void start_again(struct work *work)
 {
-    /* A sender gives up at a 404, but tries again while there is no leader. */
     if (work_identify_caller(work)) {
         const struct node_request *before = &work->request;
         work->request = (struct node_request){.deadline_ns = before->deadline_ns,
@@ -25,6 +24,7 @@ bool hook_call_look_again(struct work *work, int error)
         return false;
     }
     work->tries++;
+    /* Without a leader the call fails with that error: a sender retries it, but not a 404. */
     work_catch_up(work, start_again);
     return true;
 }
