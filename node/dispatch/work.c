@@ -163,27 +163,6 @@ void work_post(struct work *work, void (*run)(struct reader_job *job, struct rea
     reader_post(reader_pick_idle(work->dispatch), &work->job);
 }
 
-static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status *status)
-{
-    struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
-    if (status->code == DISPATCH_OK) {
-        work->caught_up(work);
-    } else {
-        work->call->status = *status;
-        dispatch_finish_work(work, NULL);
-    }
-}
-
-void work_catch_up(struct work *work, void (*then)(struct work *work))
-{
-    work->caught_up = then;
-    work->catch_up.done = on_caught_up;
-    if (!catch_up_await(work->dispatch, &work->catch_up)) {
-        work->request.outcome = NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
-}
-
 bool work_refuse_field(struct work *work, const char *reason, const char *text)
 {
     return work_fail(work, DISPATCH_INVALID_ARGUMENT, reason, "%s", text);

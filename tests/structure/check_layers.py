@@ -103,7 +103,7 @@ ONLY_HEADERS = {
     ("mail", "auth"): {"node/auth/pem_file.h", "node/auth/secret_file.h"},
     ("backups", "auth"): {"node/auth/secret_file.h"},
     ("s3", "auth"): {"node/auth/pem_file.h", "node/auth/secret_file.h"},
-    ("acme", "auth"): {"node/auth/pem_file.h", "node/auth/secret_file.h"},
+    ("acme", "auth"): {"node/auth/pem_file.h", "node/auth/secret_file.h", "node/auth/token.h"},
     ("acme", "storage"): {"node/storage/fs.h", "node/storage/whole_file.h"},
     ("services", "search"): {"node/search/search.h", "node/search/words.h"},
     ("dispatch", "provider"): {"node/provider/provider.h"},

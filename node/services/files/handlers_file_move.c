@@ -3,12 +3,12 @@
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/random.h"
-#include "base/sha256.h"
 #include "chat/accounts/share_queries.h"
 #include "chat/files/file_queries.h"
 #include "services/files/bucket_call.h"
 #include "services/files/files_state.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define MOVE_NS (2 * NS_PER_S) /* after which a call begins nothing new */
@@ -61,19 +61,20 @@ static bool spool_file(struct move *move, struct spool *spool)
     if (!spool_append(spool, (struct bytes){0}, &move->status)) {
         return false;
     }
-    SHA256_CTX hash;
-    sha256_begin(&hash);
+    struct file_hash *hash = file_hash_create();
     for (uint64_t i = 0; i < file_count_chunks(move->file.size_bytes); i++) {
         buf_reset(&move->chunk);
         const int rc = chat_read_file_chunk(chat_of(move), move->id, &move->file, i, &move->chunk);
         if (!check(move, rc) || !spool_append(spool, buf_bytes(&move->chunk), &move->status)) {
+            free(hash);
             return false;
         }
-        sha256_add(&hash, buf_bytes(&move->chunk));
+        file_hash_add(hash, buf_bytes(&move->chunk));
         file_sums_add(&move->sums, buf_bytes(&move->chunk));
     }
     uint8_t digest[FILE_HASH_BYTES];
-    sha256_end(&hash, digest);
+    file_hash_end(hash, digest);
+    free(hash);
     const bool is_same = bytes_equal(move->file.sha256, (struct bytes){digest, sizeof(digest)});
     return check(move, is_same ? 0 : ERR_CORRUPT) &&
            check(move, buf_failed(&move->sums) ? ERR_NOMEM : 0);

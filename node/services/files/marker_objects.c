@@ -3,8 +3,8 @@
 
 #include "base/errors.h"
 #include "base/hex.h"
-#include "base/sha256.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -45,7 +45,10 @@ static int put_hex(struct bucket_waiter *waiter, const uint8_t *cluster_id, stru
     char text[CLUSTER_ID_HEX_BYTES + 1];
     uint8_t digest[FILE_HASH_BYTES];
     *hex_write(value.data, value.size, text) = '\n';
-    sha256((struct bytes){text, size}, digest);
+    struct file_hash *hash = file_hash_create();
+    file_hash_add(hash, (struct bytes){text, size});
+    file_hash_end(hash, digest);
+    free(hash);
     const int fd = memfd_create("s3-marker", MFD_CLOEXEC);
     if (fd < 0) {
         return ERR_IO;
