@@ -713,8 +713,7 @@ int import_history(struct importer *importer, struct carrier *carrier)
 {
     const struct source_contents *contents = importer->contents;
     const size_t count = contents->conversation_count;
-    SCOPED(history)
-    history = {
+    struct history history = {
         .importer = importer,
         .carrier = carrier,
         .batches = batches_create(importer),
@@ -723,11 +722,13 @@ int import_history(struct importer *importer, struct carrier *carrier)
         .agenda.entries = calloc(count + 1, sizeof(struct agenda_entry)),
     };
     if (history.cursors == NULL || history.reached_ms == NULL || history.agenda.entries == NULL) {
+        history_finish(&history);
         return importer_fail_without_memory();
     }
     struct progress progress;
     progress_begin_count(&progress, "messages", contents->message_count);
     const int code = add_conversations(&history, &progress);
     progress_end(&progress);
+    history_finish(&history);
     return code;
 }

@@ -159,7 +159,8 @@ static int consider(void *context, const struct admin_event *event)
     if (rc != 0 || !matches(page, &shown)) {
         return rc;
     }
-    if (page->response.n_events == page->limit) {
+    /* A call that will be refused ends at once, and leaves its memory to those beside it. */
+    if (page->response.n_events == page->limit || page->arena->has_failed) {
         return ERR_FULL;
     }
     SCOPED(buf) detail = {};

@@ -84,10 +84,8 @@ static char *copy_text(struct arena *arena, struct bytes text, size_t size_max)
     const struct bytes copy =
         arena_copy(arena, (struct bytes){text.data, utf8_fit(text, size_max)});
     char *data = unconst(copy.data);
-    for (size_t i = 0; i < copy.size; i++) {
-        if (data[i] == '\0') {
-            data[i] = ' ';
-        }
+    for (size_t at = strlen(data); at < copy.size; at += strlen(data + at)) {
+        data[at] = ' ';
     }
     return data;
 }
