@@ -35,8 +35,11 @@ static const char *find_domain(struct bytes host, const char *const *list)
 {
     for (; *list != NULL; list++) {
         const size_t size = strlen(*list);
-        const char *end = host.size >= size ? (const char *)host.data + host.size - size : NULL;
-        if (end != NULL && has_prefix(end, *list) && (host.size == size || end[-1] == '.')) {
+        if (host.size < size) {
+            continue;
+        }
+        const char *end = (const char *)host.data + (host.size - size);
+        if (has_prefix(end, *list) && (host.size == size || end[-1] == '.')) {
             break;
         }
     }
