@@ -593,6 +593,7 @@ int main(int argc, char **argv)
     }
     rc = run(&arguments, config, error, sizeof(error));
     config_destroy(config);
+    (void)signal(SIGCHLD, SIG_DFL); /* at exit, LeakSanitizer waits for a child */
     if (rc < 0) {
         return fail(EXIT_FAILED, error);
     }
