@@ -34,6 +34,7 @@ static int fail(const struct parser *parser, const char *subject, const char *pr
 
 static struct bytes trim_between(const char *begin, const char *end)
 {
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): callers have compared them */
     return text_trim((struct bytes){begin, (size_t)(end - begin)});
 }
 

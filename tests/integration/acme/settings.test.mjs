@@ -97,7 +97,7 @@ describe('init -acme', () => {
     await ctl(['init', '-add-node', directory, 'b=b.example.com']);
     assert.equal(read('b/tls/acme-eab.key'), 'c2VjcmV0-_8\n');
     const cwd = join(directory, 'b');
-    const config = read('b/raftogram.yaml').replaceAll('/etc/raftogram', '.').replace('/var/lib/raftogram', 'data');
+    const config = read('b/raftogram.yaml').replaceAll('/etc/raftogram', '.').replaceAll('/var/lib/raftogram', 'data');
     for (const [from, to, pattern] of [
       ['eab_key_id: "kid-1"', '$&', /^$/],
       [/eab_key_id.*/, '', /eab_key_id: is missing/],
