@@ -34,7 +34,7 @@ static int fail(const struct parser *parser, const char *subject, const char *pr
 
 static struct bytes trim_between(const char *begin, const char *end)
 {
-    /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): callers have compared them */
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): both point into the file */
     return text_trim((struct bytes){begin, (size_t)(end - begin)});
 }
 

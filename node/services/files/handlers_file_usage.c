@@ -1,5 +1,6 @@
 /* ListFileUsage and DeleteUserFiles: who holds the file quota, and how an admin gets it back.
  * Neither shows a channel or a file's name. */
+#include "base/check.h"
 #include "base/errors.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/accounts/share_queries.h"
@@ -128,6 +129,7 @@ static int add_users(struct work *work, struct held_files *held, size_t held_cou
         user->file_count = held[i].holding.count;
         user->bytes = held[i].holding.bytes;
     }
+    CHECK(out->users != NULL);
     const struct usage_rows usage = {&work->arena, held, out->users, out->n_users};
     const int rc = find_names(work->dispatch->chat, &usage);
     qsort((void *)out->users, out->n_users, sizeof(Raftogram__V1__FileUsage *), compare_messages);

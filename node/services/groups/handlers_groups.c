@@ -37,7 +37,7 @@ bool groups_sort_members(char *const *ids, size_t count, struct buf *out)
         return true;
     }
     qsort(copy.data, count, sizeof(*ids), compare_ids);
-    char *const *sorted = (char *const *)(void *)copy.data;
+    char *const *sorted = buf_bytes(&copy).data;
     bool are_ids = true;
     for (size_t i = 0; i < count; i++) {
         are_ids &= account_is_id(bytes_of_text(sorted[i]));

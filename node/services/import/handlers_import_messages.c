@@ -293,7 +293,7 @@ static void find_read(struct work *work)
         return;
     }
     bool missing[MESSAGE_FILES_MAX] = {false};
-    if (rc == 0 && request->n_file_names > 0 && response.exists[0]) {
+    if (rc == 0 && request->n_file_names > 0 && response.n_exists > 0 && response.exists[0]) {
         const struct import_id id = import_id_of_message(bytes_of_text(request->source_keys[0]));
         rc = chat_find_missing_files(chat, bytes_of_text(request->channel_id), &id,
                                      request->file_names, request->n_file_names, missing);
