@@ -15,6 +15,13 @@ static uint64_t now(void)
     return clock_monotonic_ns(clock_system());
 }
 
+/* Puts off the next copy in proportion to this one's time, unless copies are wanted at once. */
+static void rest(struct reorder *reorder)
+{
+    const uint64_t factor = reorder->quiet_ns > 0 ? REST_FACTOR : 0;
+    reorder->begin_ns = now() + factor * (now() - reorder->begin_ns);
+}
+
 static int begin_if_due(struct reorder *reorder, struct channels *channels, struct writer *writer,
                         bool has_space)
 {
@@ -48,7 +55,7 @@ static int copy_some(struct reorder *reorder, struct channels *channels, struct 
     reorder_finish(reorder);
     reorder->state = REORDER_CLEANING;
     reorder->late_count = 0;
-    reorder->begin_ns = now() + REST_FACTOR * (now() - reorder->begin_ns);
+    rest(reorder);
     *has_more = true;
     return writer_end_copy(writer);
 }
@@ -72,7 +79,7 @@ int reorder_give_up(struct reorder *reorder, struct writer *writer)
     if (reorder->state == REORDER_COPYING) {
         reorder_finish(reorder);
         reorder->state = REORDER_CLEANING;
-        reorder->begin_ns = now() + REST_FACTOR * (now() - reorder->begin_ns);
+        rest(reorder);
     }
     const int rc = reorder->state == REORDER_CLEANING ? writer_remove_hidden(writer) : 0;
     return rc == ERR_NOT_FOUND ? 0 : rc;

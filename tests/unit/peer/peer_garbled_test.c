@@ -110,11 +110,7 @@ static void test_a_stream_on_which_nothing_passes_is_ended(void **state)
     bare_open(&bare, cluster.addresses[0], STREAM_PATH);
     bare_send(&bare, buf_bytes(&hello));
     expect_event(&cluster.nodes[0], PEER_EVENT_HELLO, 1);
-    uint64_t until_ns = now_ns() + 3 * STREAM_SILENCE_NS;
-    while (!bare.is_closed && now_ns() < until_ns) {
-        usleep(10000);
-    }
-    assert_true(bare.is_closed);
+    AWAIT(bare.is_closed);
     assert_int_equal(bare.code, GRPC_STATUS_UNAVAILABLE);
     assert_non_null(strstr(bare.text, "no whole batch has come"));
     bare_finish(&bare);
