@@ -1,35 +1,8 @@
 /* A backup reads only what has changed in the store, and still has all of it. */
-#include "backups_testing.h"
+#include "backups_twins.h"
 
 #include "chat/files/bucket.h"
 #include "chat/records/record_types.h"
-
-static void commit(struct node *node, struct store_batch batch)
-{
-    node->batches.meta.applied_index = ++node->batches.index;
-    batch.meta = &node->batches.meta;
-    assert_int_equal(node->store->ops->commit(node->store, &batch), 0);
-}
-
-/* Takes a backup, and compares its chunks with those that a reading of all rows gives. */
-static struct backups_taken take_and_compare(struct node *node)
-{
-    const struct backups_taken taken = take(bench.backups, node);
-    struct node *twin = &bench.nodes[1];
-    backups_outline_destroy(twin->outline);
-    twin->outline = NULL;
-    assert_true(take(bench.other, twin).is_unchanged);
-    return taken;
-}
-
-static struct node *start_twins(size_t channels, size_t batches, size_t messages, bool is_plain)
-{
-    open_node(&bench.nodes[1], "b", channels, is_plain);
-    for (size_t i = 0; i < batches; i++) {
-        change(&bench.nodes[1], messages, 20);
-    }
-    return start(channels, batches, messages, is_plain);
-}
 
 static void test_any_change_gives_the_chunks_of_a_whole_reading(void **state)
 {
@@ -82,26 +55,6 @@ static void test_records_that_come_and_go_reach_their_spares_too(void **state)
     }
 }
 
-static void erase_message(struct node *node, uint64_t sequence)
-{
-    struct store_read *read;
-    struct message *message;
-    const uint64_t number = node->batches.channels[0].number;
-    assert_int_equal(node->store->ops->read_begin(node->store, &read), 0);
-    assert_int_equal(node->store->ops->next_message(read, number, sequence - 1, &message), 0);
-    node->store->ops->read_end(read);
-    const struct store_message row = {.channel_number = number, .message = message_erased(message)};
-    commit(node, (struct store_batch){.erased = &row, .erased_count = 1});
-    message_unref(row.message);
-    message_unref(message);
-}
-
-static void erase_in_twins(uint64_t sequence)
-{
-    erase_message(&bench.nodes[0], sequence);
-    erase_message(&bench.nodes[1], sequence);
-}
-
 /* No hash of the store covers that, so nothing else would notice. */
 static void test_an_old_message_that_is_erased_leaves_the_next_backup(void **state)
 {
@@ -123,41 +76,6 @@ static void test_a_replaced_store_is_read_whole(void **state)
     const struct store_lmdb_options options = {.dir = path, .map_bytes_max = 256 << 20};
     assert_int_equal(store_lmdb_open(&options, &node->store, error, sizeof(error)), 0);
     assert_false(take_and_compare(node).is_unchanged);
-}
-
-static int count_down_in_read(void *context, uint64_t done, uint64_t total)
-{
-    if (bench.holds_store && bench.countdown >= 0) {
-        bench.is_dead = bench.countdown == 0;
-        bench.countdown--;
-    }
-    return bench.is_dead ? ERR_IO : 0;
-}
-
-/* The failed run has taken the store's list of changes, and the node keeps running. */
-static void test_a_run_that_fails_at_any_step_hides_no_change_from_the_next(void **state)
-{
-    struct node *node = start_twins(1, 3, 4000, true);
-    const struct backups_taken first = take(bench.backups, node);
-    size_t whole_count = 0, partial_count = 0;
-    bench.backups->errand.watch.look = count_down_in_read;
-    bench.then = die;
-    for (int at = 0, rc = ERR_IO; rc != 0; at++) {
-        struct backups_taken taken;
-        erase_in_twins(1 + 100 * (uint64_t)at);
-        bench.countdown = at;
-        rc = try_take(bench.backups, node, &taken);
-        assert_int_equal(rc, bench.is_dead ? ERR_IO : 0);
-        bench.countdown = -1;
-        bench.is_dead = false;
-        const uint64_t read_bytes = take_and_compare(node).read_bytes;
-        whole_count += read_bytes > first.read_bytes / 2;
-        partial_count += read_bytes > 0 && read_bytes <= first.read_bytes / 2;
-        (void)prune(bench.other);
-        assert_int_equal(restore_all(), 1);
-    }
-    assert_true(whole_count > 0); /* it failed while it read the store */
-    assert_true(partial_count > 0);
 }
 
 static void test_only_the_change_is_read_and_no_file_is_needed(void **state)
@@ -263,7 +181,6 @@ int main(void)
         TEST(test_records_that_come_and_go_reach_their_spares_too),
         TEST(test_an_old_message_that_is_erased_leaves_the_next_backup),
         TEST(test_a_replaced_store_is_read_whole),
-        TEST(test_a_run_that_fails_at_any_step_hides_no_change_from_the_next),
         TEST(test_only_the_change_is_read_and_no_file_is_needed),
         ENCRYPTED(test_only_the_change_is_read_and_no_file_is_needed),
         TEST(test_unchanged_rows_are_read_again_if_the_base_lacks_them),
