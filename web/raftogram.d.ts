@@ -68,6 +68,8 @@ export interface StoredMessage {
   isStreaming?: boolean;
   /** Of the EDIT that ends a streamed answer. */
   isStreamEnd?: boolean;
+  /** The application's own data. That of the latest edit that has any counts. */
+  metadata?: Record<string, string>;
 }
 
 export interface Button {
@@ -302,6 +304,9 @@ export interface Channel {
   formerId?: string;
   /** With `withPermissions`: what the caller may do here, such as "post". */
   permissions?: string[];
+  metadata?: Record<string, string>;
+  sharesReads?: boolean;
+  hasEndUsers?: boolean;
 }
 
 /** RESTRICTED leaves it to the channel's managers, `posterIds` and its incoming hooks. */
@@ -323,6 +328,8 @@ export interface ChannelMember {
   isOwner: boolean;
   /** From where the member may read. */
   firstSequence: string;
+  /** In a channel with `sharesReads`. */
+  readSequence?: string;
 }
 
 export interface UnreadRow {
@@ -377,6 +384,7 @@ export interface Hook {
   isPaused: boolean;
   /** Empty for a private channel whose hooks the caller may not manage. */
   channelId?: string;
+  allConversations?: boolean;
 }
 
 /** The methods of raftogram.v1.Hooks, as [params, result]. `path`, `url` and `secret` are returned only once. */
@@ -421,6 +429,10 @@ export interface User {
   lastActiveUnixMs?: string;
   /** Filled like `roles`: the password serves only for ConnectIdentity. */
   needsSignOn?: boolean;
+  isEndUser?: boolean;
+  /** The `sub` of an end user's JWTs. Only for admins and the application's back end. */
+  subject?: string;
+  metadata?: Record<string, string>;
 }
 
 export interface LoginResult {
@@ -597,10 +609,10 @@ type Empty = Record<never, never>;
 /** Every method of `call()`, as [params, result]. */
 export interface Methods {
   CreateIncomingHook: [{ channelId?: string; name?: string }, { hookId: string; path: string; url: string }];
-  CreateOutgoingHook: [{ channelId?: string; name?: string; url?: string; format?: 'JSON' | 'SLACK' }, { hookId: string;
-    secret: string }];
-  ListHooks: [{ channelId?: string; afterHookId?: string; limit?: number; creatorId?: string }, { hooks: Array<Hook>;
-    hasMore: boolean }];
+  CreateOutgoingHook: [{ channelId?: string; name?: string; url?: string; format?: 'JSON' | 'SLACK';
+    allConversations?: boolean }, { hookId: string; secret: string }];
+  ListHooks: [{ channelId?: string; afterHookId?: string; limit?: number; creatorId?: string;
+    allConversations?: boolean }, { hooks: Array<Hook>; hasMore: boolean }];
   DeleteHook: [{ hookId?: string }, Empty];
   AdoptHook: [{ hookId?: string; url?: string }, Empty];
   PostToHook: [{ secret?: string; content?: string; idempotencyKey?: string; clusterId?: string;
@@ -615,11 +627,14 @@ export interface Methods {
   GetUsers: [{ userIds?: ReadonlyArray<string>; channelId?: string; sequences?: ReadonlyArray<string | number>;
     withTimeZones?: boolean }, { users: Array<User> }];
   ListUsers: [{ prefix?: string; afterUserId?: string; limit?: number; query?: string;
-    filter?: 'EVERYBODY' | 'GUESTS' | 'UNCLAIMED' | 'DISABLED' }, { users: Array<User>; hasMore: boolean }];
+    filter?: 'EVERYBODY' | 'GUESTS' | 'UNCLAIMED' | 'DISABLED' | 'END_USERS' }, { users: Array<User>;
+    hasMore: boolean }];
   CreateInvite: [{ roles?: ReadonlyArray<string>; maxUses?: number; ttlMs?: string | number; userId?: string;
     isGuest?: boolean; channelIds?: ReadonlyArray<string>; guestUntilUnixMs?: string | number; email?: string;
     isMailed?: boolean; language?: string }, { code: string; url: string; tokenId: string; expiresUnixMs: string }];
   CreateBot: [{ userId?: string; displayName?: string; roles?: ReadonlyArray<string> }, { user: User }];
+  SetEndUser: [{ subject?: string; displayName?: string; metadata?: Record<string, string> }, { user: User }];
+  GetEndUser: [{ subject?: string }, { user: User }];
   SetRoles: [{ userId?: string; roles?: ReadonlyArray<string> }, { user: User }];
   SetDisabled: [{ userId?: string; isDisabled?: boolean }, { pausedHooks: Array<Hook>; hasMore: boolean;
     hasEndedInvite: boolean }];
@@ -740,8 +755,8 @@ export interface Methods {
     isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean; alsoInChannel?: boolean;
     buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
     style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
-    aboutThreadSequence?: string | number; replacedSequence?: string | number; erasesEarlier?: boolean; text?: string },
-    { sequence: string; deduplicated: boolean }];
+    aboutThreadSequence?: string | number; replacedSequence?: string | number; erasesEarlier?: boolean;
+    metadata?: Record<string, string>; text?: string }, { sequence: string; deduplicated: boolean }];
   SendMessages: [{ messages?: ReadonlyArray<{ channelId?: string; authorId?: string; payload?: string;
     clientMessageId?: string; kind?: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
     targetSequence?: string | number; fileIds?: ReadonlyArray<string>; mentioned?: { userIds?: ReadonlyArray<string>;
@@ -749,7 +764,8 @@ export interface Methods {
     alsoInChannel?: boolean; buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
     style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
     aboutThreadSequence?: string | number; replacedSequence?: string | number; erasesEarlier?: boolean;
-    text?: string }> }, { results: Array<{ sequence: string; deduplicated: boolean }> }];
+    metadata?: Record<string, string>; text?: string }> }, { results: Array<{ sequence: string;
+    deduplicated: boolean }> }];
   ReadHistory: [{ channelId?: string; afterSequence?: string | number; limit?: number; beforeSequence?: string | number;
     fromTimeUnixMs?: string | number; skipThreads?: boolean; encoding?: string }, { messages: Array<StoredMessage>;
     hasMore: boolean; scannedSequence?: string }];
@@ -775,8 +791,8 @@ export interface Methods {
   DeleteChannel: [{ channelId?: string; onlyFromTrash?: boolean }, Empty];
   CreatePrivateChannel: [{ name?: string; topic?: string; memberIds?: ReadonlyArray<string>;
     history?: 'ALL' | 'SINCE_JOIN'; retention?: { maxMessages?: string | number; maxBytes?: string | number;
-    maxAgeMs?: string | number; dedupeWindowMs?: string | number; expireNewest?: boolean }; requestId?: string },
-    { channel: Channel }];
+    maxAgeMs?: string | number; dedupeWindowMs?: string | number; expireNewest?: boolean }; requestId?: string;
+    metadata?: Record<string, string>; sharesReads?: boolean }, { channel: Channel }];
   OpenDirect: [{ userIds?: ReadonlyArray<string> }, { channel: Channel; created: boolean }];
   AddChannelMembers: [{ channelId?: string; userIds?: ReadonlyArray<string> }, { channel: Channel }];
   RemoveChannelMember: [{ channelId?: string; userId?: string }, Empty];
@@ -784,6 +800,11 @@ export interface Methods {
     hasMore: boolean }];
   SetChannelOwner: [{ channelId?: string; userId?: string }, { channel: Channel }];
   SetTopic: [{ channelId?: string; topic?: string }, { channel: Channel }];
+  SetChannelMetadata: [{ channelId?: string; metadata?: Record<string, string> }, { channel: Channel }];
+  ListConversations: [{ limit?: number; pageToken?: string; unreadOnly?: boolean; metadata?: Record<string, string>;
+    readerId?: string; endUsersOnly?: boolean }, { conversations: Array<{ channel: Channel;
+    lastMessage: { message: StoredMessage; text: string; editorId?: string }; unread: UnreadRow }>;
+    nextPageToken: string }];
   JoinChannel: [{ channelId?: string; readerId?: string }, { channel: Channel }];
   LeaveChannel: [{ channelId?: string; readerId?: string }, { channel: Channel }];
   SetChannelSettings: [{ channelId?: string; readerId?: string; notify?: 'MENTIONS' | 'ALL' | 'NONE';
@@ -842,15 +863,16 @@ export interface Methods {
     isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean; alsoInChannel?: boolean;
     buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
     style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
-    aboutThreadSequence?: string | number; replacedSequence?: string | number; erasesEarlier?: boolean; text?: string };
-    sendUnixMs?: string | number; isReminder?: boolean; replacesScheduledId?: string },
-    { scheduled: { scheduledId: string; message: { channelId: string; authorId: string; payload: string;
-    clientMessageId: string; kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
+    aboutThreadSequence?: string | number; replacedSequence?: string | number; erasesEarlier?: boolean;
+    metadata?: Record<string, string>; text?: string }; sendUnixMs?: string | number; isReminder?: boolean;
+    replacesScheduledId?: string }, { scheduled: { scheduledId: string; message: { channelId: string; authorId: string;
+    payload: string; clientMessageId: string; kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
     targetSequence: string; fileIds: Array<string>; mentioned: { userIds: Array<string>; isEveryone: boolean;
     isHere: boolean; groupIds: Array<string> }; inThread: boolean; alsoInChannel: boolean;
     buttons: Array<{ actionId: string; label: string; value: string; style: 'PLAIN' | 'PRIMARY' | 'DANGER' }>;
     aboutChannelId: string; layout: string; isStreaming: boolean; aboutThreadSequence: string; replacedSequence: string;
-    erasesEarlier: boolean; text?: string }; sendUnixMs: string; isReminder: boolean; failure: string } }];
+    erasesEarlier: boolean; metadata: Record<string, string>; text?: string }; sendUnixMs: string; isReminder: boolean;
+    failure: string } }];
   ListScheduled: [{ afterScheduledId?: string; limit?: number; withFiles?: boolean },
     { scheduled: Array<{ scheduledId: string; message: { channelId: string; authorId: string; payload: string;
     clientMessageId: string; kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
@@ -858,8 +880,8 @@ export interface Methods {
     isHere: boolean; groupIds: Array<string> }; inThread: boolean; alsoInChannel: boolean;
     buttons: Array<{ actionId: string; label: string; value: string; style: 'PLAIN' | 'PRIMARY' | 'DANGER' }>;
     aboutChannelId: string; layout: string; isStreaming: boolean; aboutThreadSequence: string; replacedSequence: string;
-    erasesEarlier: boolean; text?: string }; sendUnixMs: string; isReminder: boolean; failure: string }>;
-    hasMore: boolean; files: Array<StoredFile> }];
+    erasesEarlier: boolean; metadata: Record<string, string>; text?: string }; sendUnixMs: string; isReminder: boolean;
+    failure: string }>; hasMore: boolean; files: Array<StoredFile> }];
   CancelScheduled: [{ scheduledId?: string }, Empty];
   SetEmoji: [{ name?: string; image?: string; aliasOf?: string }, { emoji: { name: string; url: string; aliasOf: string;
     creatorId: string } }];

@@ -22,6 +22,7 @@ static struct principal_guest *create_set(struct bytes channels)
     if (guest == NULL) {
         return NULL;
     }
+    guest->is_end_user = false;
     char *text = (char *)&guest->channels[count];
     if (channels.size > 0) {
         memcpy(text, channels.data, channels.size);
@@ -90,4 +91,9 @@ bool principal_has_same_rights(const struct principal *a, const struct principal
         is_same = bytes_equal(a->guest->channels[i], b->guest->channels[i]);
     }
     return is_same;
+}
+
+bool principal_is_end_user(const struct principal *principal)
+{
+    return principal != NULL && principal->guest != NULL && principal->guest->is_end_user;
 }

@@ -12,6 +12,7 @@
 
 struct principal_guest {
     struct principal *credential; /* what the credential alone proves, with its roles */
+    bool is_end_user;
     size_t channel_count;
     struct bytes channels[]; /* ascending; each is followed by a 0 byte */
 };
@@ -24,6 +25,9 @@ struct principal_guest {
 /* Returns the position of the first channel that is not before `id`; channel_count if none is. */
 size_t auth_guest_seek(const struct principal_guest *guest, struct bytes id);
 bool auth_guest_has(const struct principal_guest *guest, struct bytes id);
+
+/* Accepts NULL. */
+bool principal_is_end_user(const struct principal *principal);
 
 /* True if two principals of the same rules have the same permissions. */
 bool principal_has_same_rights(const struct principal *a, const struct principal *b);

@@ -68,8 +68,9 @@
 #define COMMAND_UPKEEP_FORMAT 11
 #define COMMAND_TEAM_FORMAT 11 /* of policies, the trash, guests, groups and admin events */
 #define COMMAND_RESTRICTIONS_FORMAT 12
-#define COMMAND_SAFE_FORMAT 13     /* of the rules that make the defaults safe */
-#define COMMAND_EVIDENCE_FORMAT 14 /* of complete holds, and of deletions that leave nothing */
+#define COMMAND_SAFE_FORMAT 13      /* of the rules that make the defaults safe */
+#define COMMAND_EVIDENCE_FORMAT 14  /* of complete holds, and of deletions that leave nothing */
+#define COMMAND_END_USERS_FORMAT 14 /* of end users, metadata, read receipts and global hooks */
 #define COMMAND_ID_BYTES_MAX STORE_ID_BYTES_MAX
 #define COMMAND_NAME_BYTES_MAX STORE_NAME_BYTES_MAX
 #define COMMAND_PAYLOAD_BYTES_MAX \
@@ -165,6 +166,9 @@ enum command_kind {
     COMMAND_COVERAGE = 65,         /* value (holds/) */
     COMMAND_LEFTOVERS = 66,        /* value (messages/) */
     COMMAND_EXPORT = 67,           /* value (export/) */
+    COMMAND_END_USER = 68,         /* value (end_users/) */
+    COMMAND_METADATA = 69,         /* value (metadata/) */
+    COMMAND_GLOBAL_HOOK = 70,      /* value (hooks/) */
 };
 
 /* Who a command is from, and when its node last knew that their credential and roles were valid.
@@ -508,8 +512,12 @@ enum command_outcome {
     COMMAND_NOT_CONNECTED,
     COMMAND_NOT_MATCHED,
     COMMAND_EXTERNAL_ID_FIXED,
+    /* About end users and metadata. */
+    COMMAND_IS_END_USER,
+    COMMAND_END_USER_FILE_QUOTA,
+    COMMAND_METADATA_TOO_LARGE,
 };
-#define COMMAND_OUTCOME_LAST COMMAND_EXTERNAL_ID_FIXED
+#define COMMAND_OUTCOME_LAST COMMAND_METADATA_TOO_LARGE
 
 /* A channel after an UPDATE_CHANNEL or a PURGE_CHANNEL. */
 struct command_channel {

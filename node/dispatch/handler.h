@@ -158,6 +158,7 @@ enum method_flag {
     METHOD_CHANGES_CLUSTER = 1 << 17, /* has effects, but is never forwarded as a command */
     METHOD_SUBSCRIBES = 1 << 18,      /* its stream is served by dispatch_subscribe() */
     METHOD_TEXT_ENCODING = 1 << 19,   /* its JSON request may have `encoding` */
+    METHOD_FOR_END_USERS = 1 << 20,   /* without it, end users are refused */
     /* It does not count toward bytes_per_day: it has another limit, or must always work. */
     METHOD_NO_ALLOWANCE = 1 << 24,
     /* A read whose response may be compressed. The compressed size reveals how much one part of a

@@ -13,7 +13,9 @@
 #include "services/channel_names/channel_names.h"
 #include "services/channels/channels.h"
 #include "services/cluster/cluster.h"
+#include "services/conversations/conversations.h"
 #include "services/emoji/emoji.h"
+#include "services/end_users/end_users.h"
 #include "services/export/export.h"
 #include "services/files/files.h"
 #include "services/groups/groups.h"
@@ -26,6 +28,7 @@
 #include "services/mail/mail.h"
 #include "services/make_private/make_private.h"
 #include "services/messages/messages.h"
+#include "services/metadata/metadata.h"
 #include "services/notifications/notifications.h"
 #include "services/organization/organization.h"
 #include "services/people/people.h"
@@ -45,15 +48,51 @@
 #include "services/views/views.h"
 
 const struct service *const services[] = {
-    &agreement_service,    &keyring_service,       &languages_service,     &cluster_service,
-    &kv_service,           &messages_service,      &channels_service,      &accounts_service,
-    &files_service,        &previews_service,      &hooks_service,         &search_service,
-    &presence_service,     &people_service,        &attention_service,     &push_service,
-    &import_service,       &policy_service,        &groups_service,        &trash_service,
-    &make_private_service, &organization_service,  &admin_events_service,  &backups_service,
-    &mail_service,         &notifications_service, &second_factor_service, &renewal_service,
-    &apps_service,         &slack_service,         &scheduled_service,     &emoji_service,
-    &app_features_service, &blocks_service,        &views_service,         &streams_service,
-    &assistants_service,   &channel_names_service, &retention_service,     &holds_service,
-    &provisioning_service, &activity_service,      &export_service,        NULL,
+    &agreement_service,
+    &keyring_service,
+    &languages_service,
+    &cluster_service,
+    &kv_service,
+    &messages_service,
+    &channels_service,
+    &accounts_service,
+    &files_service,
+    &previews_service,
+    &hooks_service,
+    &search_service,
+    &presence_service,
+    &people_service,
+    &attention_service,
+    &push_service,
+    &import_service,
+    &policy_service,
+    &groups_service,
+    &trash_service,
+    &make_private_service,
+    &organization_service,
+    &admin_events_service,
+    &backups_service,
+    &mail_service,
+    &notifications_service,
+    &second_factor_service,
+    &renewal_service,
+    &apps_service,
+    &slack_service,
+    &scheduled_service,
+    &emoji_service,
+    &app_features_service,
+    &blocks_service,
+    &views_service,
+    &streams_service,
+    &assistants_service,
+    &channel_names_service,
+    &retention_service,
+    &holds_service,
+    &provisioning_service,
+    &activity_service,
+    &export_service,
+    &end_users_service,
+    &metadata_service,
+    &conversations_service,
+    NULL,
 };

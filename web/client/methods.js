@@ -4,13 +4,14 @@
 // prettier-ignore
 export const READS = new Set([
   'Discover', 'FindChannelName', 'FindImported', 'GetActivity', 'GetAssistantThreads', 'GetAvatar', 'GetEmoji',
-  'GetHold', 'GetInteraction', 'GetLoginOptions', 'GetLogo', 'GetMailStatus', 'GetNotifications', 'GetOnline',
-  'GetOrganization', 'GetPresence', 'GetProvisioningStatus', 'GetRetentionPolicy', 'GetThreads', 'GetUsers', 'GetViews',
-  'ListAdminEvents', 'ListApps', 'ListChannelMembers', 'ListChannels', 'ListCommands', 'ListEmoji', 'ListFileUsage',
-  'ListGroups', 'ListHandovers', 'ListHolds', 'ListHooks', 'ListInbox', 'ListKeys', 'ListPins', 'ListPreferences',
-  'ListProvisionedGroups', 'ListProvisionedUsers', 'ListScheduled', 'ListThreads', 'ListTokens', 'ListTrash',
-  'ListUnread', 'ListUsers', 'PreviewRetentionPolicy', 'Read', 'ReadHistory', 'ReadInteraction', 'ReadRelated',
-  'ReadReplies', 'ReadStreams', 'ReadThread', 'SearchMessages', 'Status', 'SuggestUserId', 'WhoAmI',
+  'GetEndUser', 'GetHold', 'GetInteraction', 'GetLoginOptions', 'GetLogo', 'GetMailStatus', 'GetNotifications',
+  'GetOnline', 'GetOrganization', 'GetPresence', 'GetProvisioningStatus', 'GetRetentionPolicy', 'GetThreads',
+  'GetUsers', 'GetViews', 'ListAdminEvents', 'ListApps', 'ListChannelMembers', 'ListChannels', 'ListCommands',
+  'ListConversations', 'ListEmoji', 'ListFileUsage', 'ListGroups', 'ListHandovers', 'ListHolds', 'ListHooks',
+  'ListInbox', 'ListKeys', 'ListPins', 'ListPreferences', 'ListProvisionedGroups', 'ListProvisionedUsers',
+  'ListScheduled', 'ListThreads', 'ListTokens', 'ListTrash', 'ListUnread', 'ListUsers', 'PreviewRetentionPolicy',
+  'Read', 'ReadHistory', 'ReadInteraction', 'ReadRelated', 'ReadReplies', 'ReadStreams', 'ReadThread', 'SearchMessages',
+  'Status', 'SuggestUserId', 'WhoAmI',
 ]);
 // prettier-ignore
 export const IDEMPOTENT = new Set([

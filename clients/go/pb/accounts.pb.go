@@ -83,6 +83,7 @@ const (
 	ListUsersRequest_GUESTS    ListUsersRequest_Filter = 1
 	ListUsersRequest_UNCLAIMED ListUsersRequest_Filter = 2
 	ListUsersRequest_DISABLED  ListUsersRequest_Filter = 3
+	ListUsersRequest_END_USERS ListUsersRequest_Filter = 4 // no other filter lists them; also for holders of `conversations: [access]`
 )
 
 // Enum value maps for ListUsersRequest_Filter.
@@ -92,12 +93,14 @@ var (
 		1: "GUESTS",
 		2: "UNCLAIMED",
 		3: "DISABLED",
+		4: "END_USERS",
 	}
 	ListUsersRequest_Filter_value = map[string]int32{
 		"EVERYBODY": 0,
 		"GUESTS":    1,
 		"UNCLAIMED": 2,
 		"DISABLED":  3,
+		"END_USERS": 4,
 	}
 )
 
@@ -190,7 +193,22 @@ type User struct {
 	// Types that are valid to be assigned to SignOn:
 	//
 	//	*User_NeedsSignOn
-	SignOn        isUser_SignOn `protobuf_oneof:"sign_on"`
+	SignOn isUser_SignOn `protobuf_oneof:"sign_on"`
+	// Set for a user of an application: see SetEndUser. Absent otherwise.
+	//
+	// Types that are valid to be assigned to EndUser:
+	//
+	//	*User_IsEndUser
+	EndUser isUser_EndUser `protobuf_oneof:"end_user"`
+	// The `sub` of an end user's JWTs. Only for admins and for holders of `conversations: [access]`.
+	//
+	// Types that are valid to be assigned to Login:
+	//
+	//	*User_Subject
+	Login isUser_Login `protobuf_oneof:"login"`
+	// Of an end user. Only for those who get `subject`, and for staff who share a conversation with them. JSON leaves the
+	// field out if it is empty.
+	Metadata      map[string]string `protobuf:"bytes,26,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -440,6 +458,45 @@ func (x *User) GetNeedsSignOn() bool {
 	return false
 }
 
+func (x *User) GetEndUser() isUser_EndUser {
+	if x != nil {
+		return x.EndUser
+	}
+	return nil
+}
+
+func (x *User) GetIsEndUser() bool {
+	if x != nil {
+		if x, ok := x.EndUser.(*User_IsEndUser); ok {
+			return x.IsEndUser
+		}
+	}
+	return false
+}
+
+func (x *User) GetLogin() isUser_Login {
+	if x != nil {
+		return x.Login
+	}
+	return nil
+}
+
+func (x *User) GetSubject() string {
+	if x != nil {
+		if x, ok := x.Login.(*User_Subject); ok {
+			return x.Subject
+		}
+	}
+	return ""
+}
+
+func (x *User) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
 type isUser_Claim interface {
 	isUser_Claim()
 }
@@ -499,6 +556,26 @@ type User_NeedsSignOn struct {
 }
 
 func (*User_NeedsSignOn) isUser_SignOn() {}
+
+type isUser_EndUser interface {
+	isUser_EndUser()
+}
+
+type User_IsEndUser struct {
+	IsEndUser bool `protobuf:"varint,24,opt,name=is_end_user,json=isEndUser,proto3,oneof"`
+}
+
+func (*User_IsEndUser) isUser_EndUser() {}
+
+type isUser_Login interface {
+	isUser_Login()
+}
+
+type User_Subject struct {
+	Subject string `protobuf:"bytes,25,opt,name=subject,proto3,oneof"`
+}
+
+func (*User_Subject) isUser_Login() {}
 
 type UserStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1573,6 +1650,111 @@ func (x *CreateInviteResponse) GetExpiresUnixMs() int64 {
 	return 0
 }
 
+type SetEndUserRequest struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Subject     string                 `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`                            // the `sub` of their JWTs; at most 256 bytes
+	DisplayName string                 `protobuf:"bytes,2,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"` // at most 128 bytes; empty: unchanged
+	// Merged into what they have, and an empty value removes its key. At most 32 entries and 4 KiB may result.
+	Metadata      map[string]string `protobuf:"bytes,3,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetEndUserRequest) Reset() {
+	*x = SetEndUserRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetEndUserRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetEndUserRequest) ProtoMessage() {}
+
+func (x *SetEndUserRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetEndUserRequest.ProtoReflect.Descriptor instead.
+func (*SetEndUserRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *SetEndUserRequest) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *SetEndUserRequest) GetDisplayName() string {
+	if x != nil {
+		return x.DisplayName
+	}
+	return ""
+}
+
+func (x *SetEndUserRequest) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+type GetEndUserRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Subject       string                 `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetEndUserRequest) Reset() {
+	*x = GetEndUserRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetEndUserRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetEndUserRequest) ProtoMessage() {}
+
+func (x *GetEndUserRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetEndUserRequest.ProtoReflect.Descriptor instead.
+func (*GetEndUserRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *GetEndUserRequest) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
 type CreateBotRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
@@ -1584,7 +1766,7 @@ type CreateBotRequest struct {
 
 func (x *CreateBotRequest) Reset() {
 	*x = CreateBotRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[20]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1596,7 +1778,7 @@ func (x *CreateBotRequest) String() string {
 func (*CreateBotRequest) ProtoMessage() {}
 
 func (x *CreateBotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[20]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1609,7 +1791,7 @@ func (x *CreateBotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBotRequest.ProtoReflect.Descriptor instead.
 func (*CreateBotRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{20}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CreateBotRequest) GetUserId() string {
@@ -1643,7 +1825,7 @@ type SetRolesRequest struct {
 
 func (x *SetRolesRequest) Reset() {
 	*x = SetRolesRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[21]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1655,7 +1837,7 @@ func (x *SetRolesRequest) String() string {
 func (*SetRolesRequest) ProtoMessage() {}
 
 func (x *SetRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[21]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1668,7 +1850,7 @@ func (x *SetRolesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRolesRequest.ProtoReflect.Descriptor instead.
 func (*SetRolesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{21}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SetRolesRequest) GetUserId() string {
@@ -1695,7 +1877,7 @@ type SetDisabledRequest struct {
 
 func (x *SetDisabledRequest) Reset() {
 	*x = SetDisabledRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[22]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1707,7 +1889,7 @@ func (x *SetDisabledRequest) String() string {
 func (*SetDisabledRequest) ProtoMessage() {}
 
 func (x *SetDisabledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[22]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1720,7 +1902,7 @@ func (x *SetDisabledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisabledRequest.ProtoReflect.Descriptor instead.
 func (*SetDisabledRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{22}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SetDisabledRequest) GetUserId() string {
@@ -1748,7 +1930,7 @@ type SetDisabledResponse struct {
 
 func (x *SetDisabledResponse) Reset() {
 	*x = SetDisabledResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[23]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1760,7 +1942,7 @@ func (x *SetDisabledResponse) String() string {
 func (*SetDisabledResponse) ProtoMessage() {}
 
 func (x *SetDisabledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[23]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1773,7 +1955,7 @@ func (x *SetDisabledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDisabledResponse.ProtoReflect.Descriptor instead.
 func (*SetDisabledResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{23}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SetDisabledResponse) GetPausedHooks() []*Hook {
@@ -1808,7 +1990,7 @@ type CreateTokenRequest struct {
 
 func (x *CreateTokenRequest) Reset() {
 	*x = CreateTokenRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[24]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1820,7 +2002,7 @@ func (x *CreateTokenRequest) String() string {
 func (*CreateTokenRequest) ProtoMessage() {}
 
 func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[24]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1833,7 +2015,7 @@ func (x *CreateTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateTokenRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{24}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CreateTokenRequest) GetName() string {
@@ -1874,7 +2056,7 @@ type CreateTokenResponse struct {
 
 func (x *CreateTokenResponse) Reset() {
 	*x = CreateTokenResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[25]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1886,7 +2068,7 @@ func (x *CreateTokenResponse) String() string {
 func (*CreateTokenResponse) ProtoMessage() {}
 
 func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[25]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1899,7 +2081,7 @@ func (x *CreateTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenResponse.ProtoReflect.Descriptor instead.
 func (*CreateTokenResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{25}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CreateTokenResponse) GetToken() string {
@@ -1958,7 +2140,7 @@ type ListTokensRequest struct {
 
 func (x *ListTokensRequest) Reset() {
 	*x = ListTokensRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[26]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1970,7 +2152,7 @@ func (x *ListTokensRequest) String() string {
 func (*ListTokensRequest) ProtoMessage() {}
 
 func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[26]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1983,7 +2165,7 @@ func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensRequest.ProtoReflect.Descriptor instead.
 func (*ListTokensRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{26}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListTokensRequest) GetUserId() string {
@@ -2011,7 +2193,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[27]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2023,7 +2205,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[27]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2036,7 +2218,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{27}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Token) GetTokenId() string {
@@ -2111,7 +2293,7 @@ type ListTokensResponse struct {
 
 func (x *ListTokensResponse) Reset() {
 	*x = ListTokensResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[28]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2123,7 +2305,7 @@ func (x *ListTokensResponse) String() string {
 func (*ListTokensResponse) ProtoMessage() {}
 
 func (x *ListTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[28]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2136,7 +2318,7 @@ func (x *ListTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensResponse.ProtoReflect.Descriptor instead.
 func (*ListTokensResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{28}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListTokensResponse) GetTokens() []*Token {
@@ -2155,7 +2337,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[29]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2167,7 +2349,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[29]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2180,7 +2362,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{29}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RevokeTokenRequest) GetTokenId() string {
@@ -2198,7 +2380,7 @@ type RevokeTokenResponse struct {
 
 func (x *RevokeTokenResponse) Reset() {
 	*x = RevokeTokenResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[30]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2210,7 +2392,7 @@ func (x *RevokeTokenResponse) String() string {
 func (*RevokeTokenResponse) ProtoMessage() {}
 
 func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[30]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2223,7 +2405,7 @@ func (x *RevokeTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokenResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{30}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{32}
 }
 
 type AdoptTokenRequest struct {
@@ -2236,7 +2418,7 @@ type AdoptTokenRequest struct {
 
 func (x *AdoptTokenRequest) Reset() {
 	*x = AdoptTokenRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[31]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2248,7 +2430,7 @@ func (x *AdoptTokenRequest) String() string {
 func (*AdoptTokenRequest) ProtoMessage() {}
 
 func (x *AdoptTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[31]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2261,7 +2443,7 @@ func (x *AdoptTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptTokenRequest.ProtoReflect.Descriptor instead.
 func (*AdoptTokenRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{31}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AdoptTokenRequest) GetUserId() string {
@@ -2286,7 +2468,7 @@ type AdoptTokenResponse struct {
 
 func (x *AdoptTokenResponse) Reset() {
 	*x = AdoptTokenResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[32]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2298,7 +2480,7 @@ func (x *AdoptTokenResponse) String() string {
 func (*AdoptTokenResponse) ProtoMessage() {}
 
 func (x *AdoptTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[32]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2311,7 +2493,7 @@ func (x *AdoptTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptTokenResponse.ProtoReflect.Descriptor instead.
 func (*AdoptTokenResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{32}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{34}
 }
 
 type SuggestUserIdRequest struct {
@@ -2323,7 +2505,7 @@ type SuggestUserIdRequest struct {
 
 func (x *SuggestUserIdRequest) Reset() {
 	*x = SuggestUserIdRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[33]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2517,7 @@ func (x *SuggestUserIdRequest) String() string {
 func (*SuggestUserIdRequest) ProtoMessage() {}
 
 func (x *SuggestUserIdRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[33]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2530,7 @@ func (x *SuggestUserIdRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuggestUserIdRequest.ProtoReflect.Descriptor instead.
 func (*SuggestUserIdRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{33}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SuggestUserIdRequest) GetName() string {
@@ -2367,7 +2549,7 @@ type SuggestUserIdResponse struct {
 
 func (x *SuggestUserIdResponse) Reset() {
 	*x = SuggestUserIdResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[34]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2379,7 +2561,7 @@ func (x *SuggestUserIdResponse) String() string {
 func (*SuggestUserIdResponse) ProtoMessage() {}
 
 func (x *SuggestUserIdResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[34]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2392,7 +2574,7 @@ func (x *SuggestUserIdResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuggestUserIdResponse.ProtoReflect.Descriptor instead.
 func (*SuggestUserIdResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{34}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SuggestUserIdResponse) GetUserId() string {
@@ -2410,7 +2592,7 @@ type GetLoginOptionsRequest struct {
 
 func (x *GetLoginOptionsRequest) Reset() {
 	*x = GetLoginOptionsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[35]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2422,7 +2604,7 @@ func (x *GetLoginOptionsRequest) String() string {
 func (*GetLoginOptionsRequest) ProtoMessage() {}
 
 func (x *GetLoginOptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[35]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2435,7 +2617,7 @@ func (x *GetLoginOptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLoginOptionsRequest.ProtoReflect.Descriptor instead.
 func (*GetLoginOptionsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{35}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{37}
 }
 
 type GetLoginOptionsResponse struct {
@@ -2455,7 +2637,7 @@ type GetLoginOptionsResponse struct {
 
 func (x *GetLoginOptionsResponse) Reset() {
 	*x = GetLoginOptionsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[36]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2467,7 +2649,7 @@ func (x *GetLoginOptionsResponse) String() string {
 func (*GetLoginOptionsResponse) ProtoMessage() {}
 
 func (x *GetLoginOptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[36]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2480,7 +2662,7 @@ func (x *GetLoginOptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLoginOptionsResponse.ProtoReflect.Descriptor instead.
 func (*GetLoginOptionsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{36}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *GetLoginOptionsResponse) GetSignOnUrl() string {
@@ -2542,7 +2724,7 @@ type CreateUserRequest struct {
 
 func (x *CreateUserRequest) Reset() {
 	*x = CreateUserRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[37]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2554,7 +2736,7 @@ func (x *CreateUserRequest) String() string {
 func (*CreateUserRequest) ProtoMessage() {}
 
 func (x *CreateUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[37]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2567,7 +2749,7 @@ func (x *CreateUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUserRequest.ProtoReflect.Descriptor instead.
 func (*CreateUserRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{37}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CreateUserRequest) GetUserId() string {
@@ -2608,7 +2790,7 @@ type LinkIdentityRequest struct {
 
 func (x *LinkIdentityRequest) Reset() {
 	*x = LinkIdentityRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[38]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2620,7 +2802,7 @@ func (x *LinkIdentityRequest) String() string {
 func (*LinkIdentityRequest) ProtoMessage() {}
 
 func (x *LinkIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[38]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2633,7 +2815,7 @@ func (x *LinkIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkIdentityRequest.ProtoReflect.Descriptor instead.
 func (*LinkIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{38}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *LinkIdentityRequest) GetUserId() string {
@@ -2660,7 +2842,7 @@ type ConnectIdentityRequest struct {
 
 func (x *ConnectIdentityRequest) Reset() {
 	*x = ConnectIdentityRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[39]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2672,7 +2854,7 @@ func (x *ConnectIdentityRequest) String() string {
 func (*ConnectIdentityRequest) ProtoMessage() {}
 
 func (x *ConnectIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[39]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2685,7 +2867,7 @@ func (x *ConnectIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectIdentityRequest.ProtoReflect.Descriptor instead.
 func (*ConnectIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{39}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ConnectIdentityRequest) GetPassword() string {
@@ -2711,7 +2893,7 @@ type ConnectIdentityResponse struct {
 
 func (x *ConnectIdentityResponse) Reset() {
 	*x = ConnectIdentityResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[40]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2723,7 +2905,7 @@ func (x *ConnectIdentityResponse) String() string {
 func (*ConnectIdentityResponse) ProtoMessage() {}
 
 func (x *ConnectIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[40]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2736,7 +2918,7 @@ func (x *ConnectIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectIdentityResponse.ProtoReflect.Descriptor instead.
 func (*ConnectIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{40}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ConnectIdentityResponse) GetTicket() string {
@@ -2757,7 +2939,7 @@ type SetStatusRequest struct {
 
 func (x *SetStatusRequest) Reset() {
 	*x = SetStatusRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[41]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2769,7 +2951,7 @@ func (x *SetStatusRequest) String() string {
 func (*SetStatusRequest) ProtoMessage() {}
 
 func (x *SetStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[41]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2782,7 +2964,7 @@ func (x *SetStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStatusRequest.ProtoReflect.Descriptor instead.
 func (*SetStatusRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{41}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SetStatusRequest) GetText() string {
@@ -2816,7 +2998,7 @@ type SetAvatarRequest struct {
 
 func (x *SetAvatarRequest) Reset() {
 	*x = SetAvatarRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[42]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2828,7 +3010,7 @@ func (x *SetAvatarRequest) String() string {
 func (*SetAvatarRequest) ProtoMessage() {}
 
 func (x *SetAvatarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[42]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2841,7 +3023,7 @@ func (x *SetAvatarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAvatarRequest.ProtoReflect.Descriptor instead.
 func (*SetAvatarRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{42}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SetAvatarRequest) GetImage() []byte {
@@ -2867,7 +3049,7 @@ type GetAvatarRequest struct {
 
 func (x *GetAvatarRequest) Reset() {
 	*x = GetAvatarRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[43]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2879,7 +3061,7 @@ func (x *GetAvatarRequest) String() string {
 func (*GetAvatarRequest) ProtoMessage() {}
 
 func (x *GetAvatarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[43]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2892,7 +3074,7 @@ func (x *GetAvatarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAvatarRequest.ProtoReflect.Descriptor instead.
 func (*GetAvatarRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{43}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GetAvatarRequest) GetUserId() string {
@@ -2913,7 +3095,7 @@ type GetAvatarResponse struct {
 
 func (x *GetAvatarResponse) Reset() {
 	*x = GetAvatarResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[44]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2925,7 +3107,7 @@ func (x *GetAvatarResponse) String() string {
 func (*GetAvatarResponse) ProtoMessage() {}
 
 func (x *GetAvatarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[44]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2938,7 +3120,7 @@ func (x *GetAvatarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAvatarResponse.ProtoReflect.Descriptor instead.
 func (*GetAvatarResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{44}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GetAvatarResponse) GetImage() []byte {
@@ -2971,7 +3153,7 @@ type GetOnlineRequest struct {
 
 func (x *GetOnlineRequest) Reset() {
 	*x = GetOnlineRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[45]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2983,7 +3165,7 @@ func (x *GetOnlineRequest) String() string {
 func (*GetOnlineRequest) ProtoMessage() {}
 
 func (x *GetOnlineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[45]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2996,7 +3178,7 @@ func (x *GetOnlineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOnlineRequest.ProtoReflect.Descriptor instead.
 func (*GetOnlineRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{45}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GetOnlineRequest) GetUserIds() []string {
@@ -3015,7 +3197,7 @@ type GetOnlineResponse struct {
 
 func (x *GetOnlineResponse) Reset() {
 	*x = GetOnlineResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[46]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3027,7 +3209,7 @@ func (x *GetOnlineResponse) String() string {
 func (*GetOnlineResponse) ProtoMessage() {}
 
 func (x *GetOnlineResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[46]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3040,7 +3222,7 @@ func (x *GetOnlineResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOnlineResponse.ProtoReflect.Descriptor instead.
 func (*GetOnlineResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{46}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetOnlineResponse) GetUserIds() []string {
@@ -3061,7 +3243,7 @@ type EraseUserRequest struct {
 
 func (x *EraseUserRequest) Reset() {
 	*x = EraseUserRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[47]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3073,7 +3255,7 @@ func (x *EraseUserRequest) String() string {
 func (*EraseUserRequest) ProtoMessage() {}
 
 func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[47]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3086,7 +3268,7 @@ func (x *EraseUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserRequest.ProtoReflect.Descriptor instead.
 func (*EraseUserRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{47}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *EraseUserRequest) GetUserId() string {
@@ -3113,7 +3295,7 @@ type EraseUserResponse struct {
 
 func (x *EraseUserResponse) Reset() {
 	*x = EraseUserResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[48]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3125,7 +3307,7 @@ func (x *EraseUserResponse) String() string {
 func (*EraseUserResponse) ProtoMessage() {}
 
 func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[48]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3138,7 +3320,7 @@ func (x *EraseUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseUserResponse.ProtoReflect.Descriptor instead.
 func (*EraseUserResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{48}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *EraseUserResponse) GetIsErasing() bool {
@@ -3164,7 +3346,7 @@ type ListHandoversRequest struct {
 
 func (x *ListHandoversRequest) Reset() {
 	*x = ListHandoversRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3176,7 +3358,7 @@ func (x *ListHandoversRequest) String() string {
 func (*ListHandoversRequest) ProtoMessage() {}
 
 func (x *ListHandoversRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[49]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3189,7 +3371,7 @@ func (x *ListHandoversRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHandoversRequest.ProtoReflect.Descriptor instead.
 func (*ListHandoversRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{49}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ListHandoversRequest) GetUserId() string {
@@ -3213,7 +3395,7 @@ type OwnedChannel struct {
 
 func (x *OwnedChannel) Reset() {
 	*x = OwnedChannel{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3225,7 +3407,7 @@ func (x *OwnedChannel) String() string {
 func (*OwnedChannel) ProtoMessage() {}
 
 func (x *OwnedChannel) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[50]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3238,7 +3420,7 @@ func (x *OwnedChannel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnedChannel.ProtoReflect.Descriptor instead.
 func (*OwnedChannel) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{50}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *OwnedChannel) GetChannelId() string {
@@ -3282,7 +3464,7 @@ type BotToken struct {
 
 func (x *BotToken) Reset() {
 	*x = BotToken{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3294,7 +3476,7 @@ func (x *BotToken) String() string {
 func (*BotToken) ProtoMessage() {}
 
 func (x *BotToken) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[51]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3307,7 +3489,7 @@ func (x *BotToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BotToken.ProtoReflect.Descriptor instead.
 func (*BotToken) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{51}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *BotToken) GetBotId() string {
@@ -3350,7 +3532,7 @@ type ListHandoversResponse struct {
 
 func (x *ListHandoversResponse) Reset() {
 	*x = ListHandoversResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3362,7 +3544,7 @@ func (x *ListHandoversResponse) String() string {
 func (*ListHandoversResponse) ProtoMessage() {}
 
 func (x *ListHandoversResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[52]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3375,7 +3557,7 @@ func (x *ListHandoversResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHandoversResponse.ProtoReflect.Descriptor instead.
 func (*ListHandoversResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{52}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ListHandoversResponse) GetChannels() []*OwnedChannel {
@@ -3417,7 +3599,7 @@ type SetGuestRequest struct {
 
 func (x *SetGuestRequest) Reset() {
 	*x = SetGuestRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3429,7 +3611,7 @@ func (x *SetGuestRequest) String() string {
 func (*SetGuestRequest) ProtoMessage() {}
 
 func (x *SetGuestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[53]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3442,7 +3624,7 @@ func (x *SetGuestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGuestRequest.ProtoReflect.Descriptor instead.
 func (*SetGuestRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{53}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SetGuestRequest) GetUserId() string {
@@ -3480,7 +3662,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3492,7 +3674,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[54]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3505,7 +3687,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{54}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Group) GetGroupId() string {
@@ -3559,7 +3741,7 @@ type GroupResponse struct {
 
 func (x *GroupResponse) Reset() {
 	*x = GroupResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3571,7 +3753,7 @@ func (x *GroupResponse) String() string {
 func (*GroupResponse) ProtoMessage() {}
 
 func (x *GroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[55]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3584,7 +3766,7 @@ func (x *GroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupResponse.ProtoReflect.Descriptor instead.
 func (*GroupResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{55}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GroupResponse) GetGroup() *Group {
@@ -3605,7 +3787,7 @@ type SetGroupRequest struct {
 
 func (x *SetGroupRequest) Reset() {
 	*x = SetGroupRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3617,7 +3799,7 @@ func (x *SetGroupRequest) String() string {
 func (*SetGroupRequest) ProtoMessage() {}
 
 func (x *SetGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[56]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3630,7 +3812,7 @@ func (x *SetGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroupRequest.ProtoReflect.Descriptor instead.
 func (*SetGroupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{56}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SetGroupRequest) GetGroupId() string {
@@ -3663,7 +3845,7 @@ type DeleteGroupRequest struct {
 
 func (x *DeleteGroupRequest) Reset() {
 	*x = DeleteGroupRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3675,7 +3857,7 @@ func (x *DeleteGroupRequest) String() string {
 func (*DeleteGroupRequest) ProtoMessage() {}
 
 func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[57]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3688,7 +3870,7 @@ func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupRequest.ProtoReflect.Descriptor instead.
 func (*DeleteGroupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{57}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *DeleteGroupRequest) GetGroupId() string {
@@ -3708,7 +3890,7 @@ type ListGroupsRequest struct {
 
 func (x *ListGroupsRequest) Reset() {
 	*x = ListGroupsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3720,7 +3902,7 @@ func (x *ListGroupsRequest) String() string {
 func (*ListGroupsRequest) ProtoMessage() {}
 
 func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[58]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3733,7 +3915,7 @@ func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{58}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ListGroupsRequest) GetAfterGroupId() string {
@@ -3760,7 +3942,7 @@ type ListGroupsResponse struct {
 
 func (x *ListGroupsResponse) Reset() {
 	*x = ListGroupsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3772,7 +3954,7 @@ func (x *ListGroupsResponse) String() string {
 func (*ListGroupsResponse) ProtoMessage() {}
 
 func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[59]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3785,7 +3967,7 @@ func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{59}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ListGroupsResponse) GetGroups() []*Group {
@@ -3812,7 +3994,7 @@ type SetGroupChannelsRequest struct {
 
 func (x *SetGroupChannelsRequest) Reset() {
 	*x = SetGroupChannelsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3824,7 +4006,7 @@ func (x *SetGroupChannelsRequest) String() string {
 func (*SetGroupChannelsRequest) ProtoMessage() {}
 
 func (x *SetGroupChannelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[60]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3837,7 +4019,7 @@ func (x *SetGroupChannelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGroupChannelsRequest.ProtoReflect.Descriptor instead.
 func (*SetGroupChannelsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{60}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SetGroupChannelsRequest) GetGroupId() string {
@@ -3880,7 +4062,7 @@ type ProvisionedUser struct {
 
 func (x *ProvisionedUser) Reset() {
 	*x = ProvisionedUser{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3892,7 +4074,7 @@ func (x *ProvisionedUser) String() string {
 func (*ProvisionedUser) ProtoMessage() {}
 
 func (x *ProvisionedUser) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[61]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3905,7 +4087,7 @@ func (x *ProvisionedUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProvisionedUser.ProtoReflect.Descriptor instead.
 func (*ProvisionedUser) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{61}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ProvisionedUser) GetUserId() string {
@@ -4032,7 +4214,7 @@ type ProvisionUserRequest struct {
 
 func (x *ProvisionUserRequest) Reset() {
 	*x = ProvisionUserRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4044,7 +4226,7 @@ func (x *ProvisionUserRequest) String() string {
 func (*ProvisionUserRequest) ProtoMessage() {}
 
 func (x *ProvisionUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[62]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4057,7 +4239,7 @@ func (x *ProvisionUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProvisionUserRequest.ProtoReflect.Descriptor instead.
 func (*ProvisionUserRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{62}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ProvisionUserRequest) GetUser() *ProvisionedUser {
@@ -4083,7 +4265,7 @@ type ProvisionUserResponse struct {
 
 func (x *ProvisionUserResponse) Reset() {
 	*x = ProvisionUserResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4095,7 +4277,7 @@ func (x *ProvisionUserResponse) String() string {
 func (*ProvisionUserResponse) ProtoMessage() {}
 
 func (x *ProvisionUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[63]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4108,7 +4290,7 @@ func (x *ProvisionUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProvisionUserResponse.ProtoReflect.Descriptor instead.
 func (*ProvisionUserResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{63}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ProvisionUserResponse) GetUser() *ProvisionedUser {
@@ -4127,7 +4309,7 @@ type DeprovisionUserRequest struct {
 
 func (x *DeprovisionUserRequest) Reset() {
 	*x = DeprovisionUserRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4139,7 +4321,7 @@ func (x *DeprovisionUserRequest) String() string {
 func (*DeprovisionUserRequest) ProtoMessage() {}
 
 func (x *DeprovisionUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[64]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4152,7 +4334,7 @@ func (x *DeprovisionUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeprovisionUserRequest.ProtoReflect.Descriptor instead.
 func (*DeprovisionUserRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{64}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *DeprovisionUserRequest) GetUserId() string {
@@ -4170,7 +4352,7 @@ type DeprovisionUserResponse struct {
 
 func (x *DeprovisionUserResponse) Reset() {
 	*x = DeprovisionUserResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4182,7 +4364,7 @@ func (x *DeprovisionUserResponse) String() string {
 func (*DeprovisionUserResponse) ProtoMessage() {}
 
 func (x *DeprovisionUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[65]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4195,7 +4377,7 @@ func (x *DeprovisionUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeprovisionUserResponse.ProtoReflect.Descriptor instead.
 func (*DeprovisionUserResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{65}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{67}
 }
 
 type ListProvisionedUsersRequest struct {
@@ -4212,7 +4394,7 @@ type ListProvisionedUsersRequest struct {
 
 func (x *ListProvisionedUsersRequest) Reset() {
 	*x = ListProvisionedUsersRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4224,7 +4406,7 @@ func (x *ListProvisionedUsersRequest) String() string {
 func (*ListProvisionedUsersRequest) ProtoMessage() {}
 
 func (x *ListProvisionedUsersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[66]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4237,7 +4419,7 @@ func (x *ListProvisionedUsersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProvisionedUsersRequest.ProtoReflect.Descriptor instead.
 func (*ListProvisionedUsersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{66}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ListProvisionedUsersRequest) GetFilter() *ProvisionedUser {
@@ -4278,7 +4460,7 @@ type ListProvisionedUsersResponse struct {
 
 func (x *ListProvisionedUsersResponse) Reset() {
 	*x = ListProvisionedUsersResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4290,7 +4472,7 @@ func (x *ListProvisionedUsersResponse) String() string {
 func (*ListProvisionedUsersResponse) ProtoMessage() {}
 
 func (x *ListProvisionedUsersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[67]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4303,7 +4485,7 @@ func (x *ListProvisionedUsersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProvisionedUsersResponse.ProtoReflect.Descriptor instead.
 func (*ListProvisionedUsersResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{67}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ListProvisionedUsersResponse) GetUsers() []*ProvisionedUser {
@@ -4335,7 +4517,7 @@ type ProvisionedGroup struct {
 
 func (x *ProvisionedGroup) Reset() {
 	*x = ProvisionedGroup{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4347,7 +4529,7 @@ func (x *ProvisionedGroup) String() string {
 func (*ProvisionedGroup) ProtoMessage() {}
 
 func (x *ProvisionedGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[68]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4360,7 +4542,7 @@ func (x *ProvisionedGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProvisionedGroup.ProtoReflect.Descriptor instead.
 func (*ProvisionedGroup) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{68}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ProvisionedGroup) GetGroupId() string {
@@ -4419,7 +4601,7 @@ type ProvisionGroupRequest struct {
 
 func (x *ProvisionGroupRequest) Reset() {
 	*x = ProvisionGroupRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4431,7 +4613,7 @@ func (x *ProvisionGroupRequest) String() string {
 func (*ProvisionGroupRequest) ProtoMessage() {}
 
 func (x *ProvisionGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[69]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4444,7 +4626,7 @@ func (x *ProvisionGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProvisionGroupRequest.ProtoReflect.Descriptor instead.
 func (*ProvisionGroupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{69}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ProvisionGroupRequest) GetGroup() *ProvisionedGroup {
@@ -4487,7 +4669,7 @@ type ProvisionGroupResponse struct {
 
 func (x *ProvisionGroupResponse) Reset() {
 	*x = ProvisionGroupResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4499,7 +4681,7 @@ func (x *ProvisionGroupResponse) String() string {
 func (*ProvisionGroupResponse) ProtoMessage() {}
 
 func (x *ProvisionGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[70]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4512,7 +4694,7 @@ func (x *ProvisionGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProvisionGroupResponse.ProtoReflect.Descriptor instead.
 func (*ProvisionGroupResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{70}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ProvisionGroupResponse) GetGroup() *ProvisionedGroup {
@@ -4551,7 +4733,7 @@ type ListProvisionedGroupsRequest struct {
 
 func (x *ListProvisionedGroupsRequest) Reset() {
 	*x = ListProvisionedGroupsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4563,7 +4745,7 @@ func (x *ListProvisionedGroupsRequest) String() string {
 func (*ListProvisionedGroupsRequest) ProtoMessage() {}
 
 func (x *ListProvisionedGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[71]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4576,7 +4758,7 @@ func (x *ListProvisionedGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProvisionedGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListProvisionedGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{71}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ListProvisionedGroupsRequest) GetFilter() *ProvisionedGroup {
@@ -4624,7 +4806,7 @@ type ListProvisionedGroupsResponse struct {
 
 func (x *ListProvisionedGroupsResponse) Reset() {
 	*x = ListProvisionedGroupsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4636,7 +4818,7 @@ func (x *ListProvisionedGroupsResponse) String() string {
 func (*ListProvisionedGroupsResponse) ProtoMessage() {}
 
 func (x *ListProvisionedGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[72]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4649,7 +4831,7 @@ func (x *ListProvisionedGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProvisionedGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListProvisionedGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{72}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ListProvisionedGroupsResponse) GetGroups() []*ProvisionedGroup {
@@ -4674,7 +4856,7 @@ type GetProvisioningStatusRequest struct {
 
 func (x *GetProvisioningStatusRequest) Reset() {
 	*x = GetProvisioningStatusRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4686,7 +4868,7 @@ func (x *GetProvisioningStatusRequest) String() string {
 func (*GetProvisioningStatusRequest) ProtoMessage() {}
 
 func (x *GetProvisioningStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[73]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4699,7 +4881,7 @@ func (x *GetProvisioningStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetProvisioningStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetProvisioningStatusRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{73}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{75}
 }
 
 type ProvisioningError struct {
@@ -4716,7 +4898,7 @@ type ProvisioningError struct {
 
 func (x *ProvisioningError) Reset() {
 	*x = ProvisioningError{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4728,7 +4910,7 @@ func (x *ProvisioningError) String() string {
 func (*ProvisioningError) ProtoMessage() {}
 
 func (x *ProvisioningError) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[74]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4741,7 +4923,7 @@ func (x *ProvisioningError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProvisioningError.ProtoReflect.Descriptor instead.
 func (*ProvisioningError) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{74}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ProvisioningError) GetUnixMs() int64 {
@@ -4798,7 +4980,7 @@ type GetProvisioningStatusResponse struct {
 
 func (x *GetProvisioningStatusResponse) Reset() {
 	*x = GetProvisioningStatusResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4810,7 +4992,7 @@ func (x *GetProvisioningStatusResponse) String() string {
 func (*GetProvisioningStatusResponse) ProtoMessage() {}
 
 func (x *GetProvisioningStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[75]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4823,7 +5005,7 @@ func (x *GetProvisioningStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetProvisioningStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetProvisioningStatusResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{75}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *GetProvisioningStatusResponse) GetIsEnabled() bool {
@@ -4862,7 +5044,7 @@ type GetActivityRequest struct {
 
 func (x *GetActivityRequest) Reset() {
 	*x = GetActivityRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4874,7 +5056,7 @@ func (x *GetActivityRequest) String() string {
 func (*GetActivityRequest) ProtoMessage() {}
 
 func (x *GetActivityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[76]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4887,7 +5069,7 @@ func (x *GetActivityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetActivityRequest.ProtoReflect.Descriptor instead.
 func (*GetActivityRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{76}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{78}
 }
 
 type ActivityWeek struct {
@@ -4900,7 +5082,7 @@ type ActivityWeek struct {
 
 func (x *ActivityWeek) Reset() {
 	*x = ActivityWeek{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4912,7 +5094,7 @@ func (x *ActivityWeek) String() string {
 func (*ActivityWeek) ProtoMessage() {}
 
 func (x *ActivityWeek) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[77]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4925,7 +5107,7 @@ func (x *ActivityWeek) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityWeek.ProtoReflect.Descriptor instead.
 func (*ActivityWeek) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{77}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ActivityWeek) GetStartUnixMs() int64 {
@@ -4951,7 +5133,7 @@ type GetActivityResponse struct {
 
 func (x *GetActivityResponse) Reset() {
 	*x = GetActivityResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4963,7 +5145,7 @@ func (x *GetActivityResponse) String() string {
 func (*GetActivityResponse) ProtoMessage() {}
 
 func (x *GetActivityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[78]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4976,7 +5158,7 @@ func (x *GetActivityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetActivityResponse.ProtoReflect.Descriptor instead.
 func (*GetActivityResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{78}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *GetActivityResponse) GetWeeks() []*ActivityWeek {
@@ -4996,7 +5178,7 @@ type SetOrganizationRequest struct {
 
 func (x *SetOrganizationRequest) Reset() {
 	*x = SetOrganizationRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5008,7 +5190,7 @@ func (x *SetOrganizationRequest) String() string {
 func (*SetOrganizationRequest) ProtoMessage() {}
 
 func (x *SetOrganizationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[79]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5021,7 +5203,7 @@ func (x *SetOrganizationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOrganizationRequest.ProtoReflect.Descriptor instead.
 func (*SetOrganizationRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{79}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *SetOrganizationRequest) GetName() string {
@@ -5046,7 +5228,7 @@ type GetOrganizationRequest struct {
 
 func (x *GetOrganizationRequest) Reset() {
 	*x = GetOrganizationRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5058,7 +5240,7 @@ func (x *GetOrganizationRequest) String() string {
 func (*GetOrganizationRequest) ProtoMessage() {}
 
 func (x *GetOrganizationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[80]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5071,7 +5253,7 @@ func (x *GetOrganizationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOrganizationRequest.ProtoReflect.Descriptor instead.
 func (*GetOrganizationRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{80}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{82}
 }
 
 type OrganizationResponse struct {
@@ -5086,7 +5268,7 @@ type OrganizationResponse struct {
 
 func (x *OrganizationResponse) Reset() {
 	*x = OrganizationResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5098,7 +5280,7 @@ func (x *OrganizationResponse) String() string {
 func (*OrganizationResponse) ProtoMessage() {}
 
 func (x *OrganizationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[81]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5111,7 +5293,7 @@ func (x *OrganizationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrganizationResponse.ProtoReflect.Descriptor instead.
 func (*OrganizationResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{81}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *OrganizationResponse) GetName() string {
@@ -5153,7 +5335,7 @@ type LinkPattern struct {
 
 func (x *LinkPattern) Reset() {
 	*x = LinkPattern{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5165,7 +5347,7 @@ func (x *LinkPattern) String() string {
 func (*LinkPattern) ProtoMessage() {}
 
 func (x *LinkPattern) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[82]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5178,7 +5360,7 @@ func (x *LinkPattern) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkPattern.ProtoReflect.Descriptor instead.
 func (*LinkPattern) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{82}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *LinkPattern) GetPrefix() string {
@@ -5205,7 +5387,7 @@ type SetLinksRequest struct {
 
 func (x *SetLinksRequest) Reset() {
 	*x = SetLinksRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5217,7 +5399,7 @@ func (x *SetLinksRequest) String() string {
 func (*SetLinksRequest) ProtoMessage() {}
 
 func (x *SetLinksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[83]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5230,7 +5412,7 @@ func (x *SetLinksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLinksRequest.ProtoReflect.Descriptor instead.
 func (*SetLinksRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{83}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *SetLinksRequest) GetCallUrl() string {
@@ -5257,7 +5439,7 @@ type SetLinksResponse struct {
 
 func (x *SetLinksResponse) Reset() {
 	*x = SetLinksResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5269,7 +5451,7 @@ func (x *SetLinksResponse) String() string {
 func (*SetLinksResponse) ProtoMessage() {}
 
 func (x *SetLinksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5282,7 +5464,7 @@ func (x *SetLinksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLinksResponse.ProtoReflect.Descriptor instead.
 func (*SetLinksResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{84}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *SetLinksResponse) GetCallUrl() string {
@@ -5311,7 +5493,7 @@ type RetentionPolicy struct {
 
 func (x *RetentionPolicy) Reset() {
 	*x = RetentionPolicy{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5323,7 +5505,7 @@ func (x *RetentionPolicy) String() string {
 func (*RetentionPolicy) ProtoMessage() {}
 
 func (x *RetentionPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5336,7 +5518,7 @@ func (x *RetentionPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionPolicy.ProtoReflect.Descriptor instead.
 func (*RetentionPolicy) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{85}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *RetentionPolicy) GetPublicMaxAgeMs() uint64 {
@@ -5372,7 +5554,7 @@ type SetRetentionPolicyRequest struct {
 
 func (x *SetRetentionPolicyRequest) Reset() {
 	*x = SetRetentionPolicyRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5384,7 +5566,7 @@ func (x *SetRetentionPolicyRequest) String() string {
 func (*SetRetentionPolicyRequest) ProtoMessage() {}
 
 func (x *SetRetentionPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5397,7 +5579,7 @@ func (x *SetRetentionPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionPolicyRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{86}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *SetRetentionPolicyRequest) GetPublicMaxAgeMs() uint64 {
@@ -5436,7 +5618,7 @@ type GetRetentionPolicyRequest struct {
 
 func (x *GetRetentionPolicyRequest) Reset() {
 	*x = GetRetentionPolicyRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5448,7 +5630,7 @@ func (x *GetRetentionPolicyRequest) String() string {
 func (*GetRetentionPolicyRequest) ProtoMessage() {}
 
 func (x *GetRetentionPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5461,7 +5643,7 @@ func (x *GetRetentionPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRetentionPolicyRequest.ProtoReflect.Descriptor instead.
 func (*GetRetentionPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{87}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{89}
 }
 
 type RetentionPolicyResponse struct {
@@ -5481,7 +5663,7 @@ type RetentionPolicyResponse struct {
 
 func (x *RetentionPolicyResponse) Reset() {
 	*x = RetentionPolicyResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5493,7 +5675,7 @@ func (x *RetentionPolicyResponse) String() string {
 func (*RetentionPolicyResponse) ProtoMessage() {}
 
 func (x *RetentionPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5506,7 +5688,7 @@ func (x *RetentionPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionPolicyResponse.ProtoReflect.Descriptor instead.
 func (*RetentionPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{88}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *RetentionPolicyResponse) GetPolicy() *RetentionPolicy {
@@ -5565,7 +5747,7 @@ type PreviewRetentionPolicyResponse struct {
 
 func (x *PreviewRetentionPolicyResponse) Reset() {
 	*x = PreviewRetentionPolicyResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5577,7 +5759,7 @@ func (x *PreviewRetentionPolicyResponse) String() string {
 func (*PreviewRetentionPolicyResponse) ProtoMessage() {}
 
 func (x *PreviewRetentionPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5590,7 +5772,7 @@ func (x *PreviewRetentionPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRetentionPolicyResponse.ProtoReflect.Descriptor instead.
 func (*PreviewRetentionPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{89}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *PreviewRetentionPolicyResponse) GetEffectiveUnixMs() int64 {
@@ -5640,7 +5822,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5652,7 +5834,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5665,7 +5847,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{90}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Hold) GetHoldId() string {
@@ -5708,7 +5890,7 @@ type SetHoldRequest struct {
 
 func (x *SetHoldRequest) Reset() {
 	*x = SetHoldRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5720,7 +5902,7 @@ func (x *SetHoldRequest) String() string {
 func (*SetHoldRequest) ProtoMessage() {}
 
 func (x *SetHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5733,7 +5915,7 @@ func (x *SetHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHoldRequest.ProtoReflect.Descriptor instead.
 func (*SetHoldRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{91}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *SetHoldRequest) GetHoldId() string {
@@ -5772,7 +5954,7 @@ type SetHoldResponse struct {
 
 func (x *SetHoldResponse) Reset() {
 	*x = SetHoldResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5784,7 +5966,7 @@ func (x *SetHoldResponse) String() string {
 func (*SetHoldResponse) ProtoMessage() {}
 
 func (x *SetHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5797,7 +5979,7 @@ func (x *SetHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHoldResponse.ProtoReflect.Descriptor instead.
 func (*SetHoldResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{92}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{94}
 }
 
 type ReleaseHoldRequest struct {
@@ -5809,7 +5991,7 @@ type ReleaseHoldRequest struct {
 
 func (x *ReleaseHoldRequest) Reset() {
 	*x = ReleaseHoldRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[93]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5821,7 +6003,7 @@ func (x *ReleaseHoldRequest) String() string {
 func (*ReleaseHoldRequest) ProtoMessage() {}
 
 func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[93]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5834,7 +6016,7 @@ func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{93}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ReleaseHoldRequest) GetHoldId() string {
@@ -5852,7 +6034,7 @@ type ReleaseHoldResponse struct {
 
 func (x *ReleaseHoldResponse) Reset() {
 	*x = ReleaseHoldResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[94]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5864,7 +6046,7 @@ func (x *ReleaseHoldResponse) String() string {
 func (*ReleaseHoldResponse) ProtoMessage() {}
 
 func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[94]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5877,7 +6059,7 @@ func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{94}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{96}
 }
 
 type ListHoldsRequest struct {
@@ -5889,7 +6071,7 @@ type ListHoldsRequest struct {
 
 func (x *ListHoldsRequest) Reset() {
 	*x = ListHoldsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[95]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5901,7 +6083,7 @@ func (x *ListHoldsRequest) String() string {
 func (*ListHoldsRequest) ProtoMessage() {}
 
 func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[95]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5914,7 +6096,7 @@ func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{95}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ListHoldsRequest) GetAfterHoldId() string {
@@ -5935,7 +6117,7 @@ type ListHoldsResponse struct {
 
 func (x *ListHoldsResponse) Reset() {
 	*x = ListHoldsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[96]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5947,7 +6129,7 @@ func (x *ListHoldsResponse) String() string {
 func (*ListHoldsResponse) ProtoMessage() {}
 
 func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[96]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5960,7 +6142,7 @@ func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsResponse.ProtoReflect.Descriptor instead.
 func (*ListHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{96}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ListHoldsResponse) GetHolds() []*Hold {
@@ -5993,7 +6175,7 @@ type GetHoldRequest struct {
 
 func (x *GetHoldRequest) Reset() {
 	*x = GetHoldRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[97]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6005,7 +6187,7 @@ func (x *GetHoldRequest) String() string {
 func (*GetHoldRequest) ProtoMessage() {}
 
 func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[97]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6018,7 +6200,7 @@ func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHoldRequest.ProtoReflect.Descriptor instead.
 func (*GetHoldRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{97}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *GetHoldRequest) GetHoldId() string {
@@ -6042,7 +6224,7 @@ type GetHoldResponse struct {
 
 func (x *GetHoldResponse) Reset() {
 	*x = GetHoldResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[98]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6054,7 +6236,7 @@ func (x *GetHoldResponse) String() string {
 func (*GetHoldResponse) ProtoMessage() {}
 
 func (x *GetHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[98]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6067,7 +6249,7 @@ func (x *GetHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHoldResponse.ProtoReflect.Descriptor instead.
 func (*GetHoldResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{98}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *GetHoldResponse) GetHold() *Hold {
@@ -6113,7 +6295,7 @@ type GetLogoRequest struct {
 
 func (x *GetLogoRequest) Reset() {
 	*x = GetLogoRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[99]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6125,7 +6307,7 @@ func (x *GetLogoRequest) String() string {
 func (*GetLogoRequest) ProtoMessage() {}
 
 func (x *GetLogoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[99]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6138,7 +6320,7 @@ func (x *GetLogoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogoRequest.ProtoReflect.Descriptor instead.
 func (*GetLogoRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{99}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{101}
 }
 
 type GetLogoResponse struct {
@@ -6152,7 +6334,7 @@ type GetLogoResponse struct {
 
 func (x *GetLogoResponse) Reset() {
 	*x = GetLogoResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[100]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6164,7 +6346,7 @@ func (x *GetLogoResponse) String() string {
 func (*GetLogoResponse) ProtoMessage() {}
 
 func (x *GetLogoResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[100]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6177,7 +6359,7 @@ func (x *GetLogoResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogoResponse.ProtoReflect.Descriptor instead.
 func (*GetLogoResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{100}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *GetLogoResponse) GetImage() []byte {
@@ -6213,7 +6395,7 @@ type ListAdminEventsRequest struct {
 
 func (x *ListAdminEventsRequest) Reset() {
 	*x = ListAdminEventsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[101]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6225,7 +6407,7 @@ func (x *ListAdminEventsRequest) String() string {
 func (*ListAdminEventsRequest) ProtoMessage() {}
 
 func (x *ListAdminEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[101]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6238,7 +6420,7 @@ func (x *ListAdminEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAdminEventsRequest.ProtoReflect.Descriptor instead.
 func (*ListAdminEventsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{101}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ListAdminEventsRequest) GetLimit() uint32 {
@@ -6290,7 +6472,7 @@ type AdminEvent struct {
 
 func (x *AdminEvent) Reset() {
 	*x = AdminEvent{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[102]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6302,7 +6484,7 @@ func (x *AdminEvent) String() string {
 func (*AdminEvent) ProtoMessage() {}
 
 func (x *AdminEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[102]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6315,7 +6497,7 @@ func (x *AdminEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdminEvent.ProtoReflect.Descriptor instead.
 func (*AdminEvent) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{102}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *AdminEvent) GetUnixMs() int64 {
@@ -6382,7 +6564,7 @@ type ListAdminEventsResponse struct {
 
 func (x *ListAdminEventsResponse) Reset() {
 	*x = ListAdminEventsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[103]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6394,7 +6576,7 @@ func (x *ListAdminEventsResponse) String() string {
 func (*ListAdminEventsResponse) ProtoMessage() {}
 
 func (x *ListAdminEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[103]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6407,7 +6589,7 @@ func (x *ListAdminEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAdminEventsResponse.ProtoReflect.Descriptor instead.
 func (*ListAdminEventsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{103}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ListAdminEventsResponse) GetEvents() []*AdminEvent {
@@ -6433,7 +6615,7 @@ type RenewSessionRequest struct {
 
 func (x *RenewSessionRequest) Reset() {
 	*x = RenewSessionRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[104]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6445,7 +6627,7 @@ func (x *RenewSessionRequest) String() string {
 func (*RenewSessionRequest) ProtoMessage() {}
 
 func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[104]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6458,7 +6640,7 @@ func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewSessionRequest.ProtoReflect.Descriptor instead.
 func (*RenewSessionRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{104}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *RenewSessionRequest) GetTtlMs() uint64 {
@@ -6477,7 +6659,7 @@ type RequestPasswordResetRequest struct {
 
 func (x *RequestPasswordResetRequest) Reset() {
 	*x = RequestPasswordResetRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[105]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6489,7 +6671,7 @@ func (x *RequestPasswordResetRequest) String() string {
 func (*RequestPasswordResetRequest) ProtoMessage() {}
 
 func (x *RequestPasswordResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[105]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6502,7 +6684,7 @@ func (x *RequestPasswordResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPasswordResetRequest.ProtoReflect.Descriptor instead.
 func (*RequestPasswordResetRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{105}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *RequestPasswordResetRequest) GetLogin() string {
@@ -6520,7 +6702,7 @@ type RequestPasswordResetResponse struct {
 
 func (x *RequestPasswordResetResponse) Reset() {
 	*x = RequestPasswordResetResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[106]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6532,7 +6714,7 @@ func (x *RequestPasswordResetResponse) String() string {
 func (*RequestPasswordResetResponse) ProtoMessage() {}
 
 func (x *RequestPasswordResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[106]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6545,7 +6727,7 @@ func (x *RequestPasswordResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPasswordResetResponse.ProtoReflect.Descriptor instead.
 func (*RequestPasswordResetResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{106}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{108}
 }
 
 type SetEmailRequest struct {
@@ -6559,7 +6741,7 @@ type SetEmailRequest struct {
 
 func (x *SetEmailRequest) Reset() {
 	*x = SetEmailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[107]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6571,7 +6753,7 @@ func (x *SetEmailRequest) String() string {
 func (*SetEmailRequest) ProtoMessage() {}
 
 func (x *SetEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[107]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6584,7 +6766,7 @@ func (x *SetEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmailRequest.ProtoReflect.Descriptor instead.
 func (*SetEmailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{107}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *SetEmailRequest) GetEmail() string {
@@ -6616,7 +6798,7 @@ type SetEmailResponse struct {
 
 func (x *SetEmailResponse) Reset() {
 	*x = SetEmailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[108]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6628,7 +6810,7 @@ func (x *SetEmailResponse) String() string {
 func (*SetEmailResponse) ProtoMessage() {}
 
 func (x *SetEmailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[108]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6641,7 +6823,7 @@ func (x *SetEmailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmailResponse.ProtoReflect.Descriptor instead.
 func (*SetEmailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{108}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{110}
 }
 
 type ConfirmEmailRequest struct {
@@ -6653,7 +6835,7 @@ type ConfirmEmailRequest struct {
 
 func (x *ConfirmEmailRequest) Reset() {
 	*x = ConfirmEmailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[109]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6665,7 +6847,7 @@ func (x *ConfirmEmailRequest) String() string {
 func (*ConfirmEmailRequest) ProtoMessage() {}
 
 func (x *ConfirmEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[109]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6678,7 +6860,7 @@ func (x *ConfirmEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmEmailRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmEmailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{109}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *ConfirmEmailRequest) GetCode() string {
@@ -6697,7 +6879,7 @@ type TestMailRequest struct {
 
 func (x *TestMailRequest) Reset() {
 	*x = TestMailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[110]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6709,7 +6891,7 @@ func (x *TestMailRequest) String() string {
 func (*TestMailRequest) ProtoMessage() {}
 
 func (x *TestMailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[110]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6722,7 +6904,7 @@ func (x *TestMailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestMailRequest.ProtoReflect.Descriptor instead.
 func (*TestMailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{110}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *TestMailRequest) GetEmail() string {
@@ -6740,7 +6922,7 @@ type TestMailResponse struct {
 
 func (x *TestMailResponse) Reset() {
 	*x = TestMailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[111]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6752,7 +6934,7 @@ func (x *TestMailResponse) String() string {
 func (*TestMailResponse) ProtoMessage() {}
 
 func (x *TestMailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[111]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6765,7 +6947,7 @@ func (x *TestMailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestMailResponse.ProtoReflect.Descriptor instead.
 func (*TestMailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{111}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{113}
 }
 
 type GetMailStatusRequest struct {
@@ -6778,7 +6960,7 @@ type GetMailStatusRequest struct {
 
 func (x *GetMailStatusRequest) Reset() {
 	*x = GetMailStatusRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[112]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6790,7 +6972,7 @@ func (x *GetMailStatusRequest) String() string {
 func (*GetMailStatusRequest) ProtoMessage() {}
 
 func (x *GetMailStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[112]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6803,7 +6985,7 @@ func (x *GetMailStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMailStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetMailStatusRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{112}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *GetMailStatusRequest) GetWithInvites() bool {
@@ -6834,7 +7016,7 @@ type MailedInvite struct {
 
 func (x *MailedInvite) Reset() {
 	*x = MailedInvite{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[113]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6846,7 +7028,7 @@ func (x *MailedInvite) String() string {
 func (*MailedInvite) ProtoMessage() {}
 
 func (x *MailedInvite) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[113]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6859,7 +7041,7 @@ func (x *MailedInvite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailedInvite.ProtoReflect.Descriptor instead.
 func (*MailedInvite) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{113}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *MailedInvite) GetTokenId() string {
@@ -6916,7 +7098,7 @@ type MailFailure struct {
 
 func (x *MailFailure) Reset() {
 	*x = MailFailure{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[114]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6928,7 +7110,7 @@ func (x *MailFailure) String() string {
 func (*MailFailure) ProtoMessage() {}
 
 func (x *MailFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[114]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6941,7 +7123,7 @@ func (x *MailFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailFailure.ProtoReflect.Descriptor instead.
 func (*MailFailure) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{114}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *MailFailure) GetUnixMs() int64 {
@@ -6986,7 +7168,7 @@ type GetMailStatusResponse struct {
 
 func (x *GetMailStatusResponse) Reset() {
 	*x = GetMailStatusResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[115]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6998,7 +7180,7 @@ func (x *GetMailStatusResponse) String() string {
 func (*GetMailStatusResponse) ProtoMessage() {}
 
 func (x *GetMailStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[115]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7011,7 +7193,7 @@ func (x *GetMailStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMailStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetMailStatusResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{115}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *GetMailStatusResponse) GetIsEnabled() bool {
@@ -7067,7 +7249,7 @@ type NotificationHours struct {
 
 func (x *NotificationHours) Reset() {
 	*x = NotificationHours{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[116]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7079,7 +7261,7 @@ func (x *NotificationHours) String() string {
 func (*NotificationHours) ProtoMessage() {}
 
 func (x *NotificationHours) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[116]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7092,7 +7274,7 @@ func (x *NotificationHours) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationHours.ProtoReflect.Descriptor instead.
 func (*NotificationHours) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{116}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *NotificationHours) GetWeekday() uint32 {
@@ -7129,7 +7311,7 @@ type NotificationSettings struct {
 
 func (x *NotificationSettings) Reset() {
 	*x = NotificationSettings{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[117]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7141,7 +7323,7 @@ func (x *NotificationSettings) String() string {
 func (*NotificationSettings) ProtoMessage() {}
 
 func (x *NotificationSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[117]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7154,7 +7336,7 @@ func (x *NotificationSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationSettings.ProtoReflect.Descriptor instead.
 func (*NotificationSettings) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{117}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *NotificationSettings) GetIsMailOff() bool {
@@ -7196,7 +7378,7 @@ type SetNotificationsRequest struct {
 
 func (x *SetNotificationsRequest) Reset() {
 	*x = SetNotificationsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[118]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7208,7 +7390,7 @@ func (x *SetNotificationsRequest) String() string {
 func (*SetNotificationsRequest) ProtoMessage() {}
 
 func (x *SetNotificationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[118]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7221,7 +7403,7 @@ func (x *SetNotificationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNotificationsRequest.ProtoReflect.Descriptor instead.
 func (*SetNotificationsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{118}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *SetNotificationsRequest) GetSettings() *NotificationSettings {
@@ -7246,7 +7428,7 @@ type GetNotificationsRequest struct {
 
 func (x *GetNotificationsRequest) Reset() {
 	*x = GetNotificationsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[119]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7258,7 +7440,7 @@ func (x *GetNotificationsRequest) String() string {
 func (*GetNotificationsRequest) ProtoMessage() {}
 
 func (x *GetNotificationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[119]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7271,7 +7453,7 @@ func (x *GetNotificationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNotificationsRequest.ProtoReflect.Descriptor instead.
 func (*GetNotificationsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{119}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{121}
 }
 
 type NotificationsResponse struct {
@@ -7283,7 +7465,7 @@ type NotificationsResponse struct {
 
 func (x *NotificationsResponse) Reset() {
 	*x = NotificationsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[120]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7295,7 +7477,7 @@ func (x *NotificationsResponse) String() string {
 func (*NotificationsResponse) ProtoMessage() {}
 
 func (x *NotificationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[120]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7308,7 +7490,7 @@ func (x *NotificationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationsResponse.ProtoReflect.Descriptor instead.
 func (*NotificationsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{120}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *NotificationsResponse) GetSettings() *NotificationSettings {
@@ -7327,7 +7509,7 @@ type StopMailRequest struct {
 
 func (x *StopMailRequest) Reset() {
 	*x = StopMailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[121]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7339,7 +7521,7 @@ func (x *StopMailRequest) String() string {
 func (*StopMailRequest) ProtoMessage() {}
 
 func (x *StopMailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[121]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7352,7 +7534,7 @@ func (x *StopMailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMailRequest.ProtoReflect.Descriptor instead.
 func (*StopMailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{121}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *StopMailRequest) GetCode() string {
@@ -7370,7 +7552,7 @@ type StopMailResponse struct {
 
 func (x *StopMailResponse) Reset() {
 	*x = StopMailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[122]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7382,7 +7564,7 @@ func (x *StopMailResponse) String() string {
 func (*StopMailResponse) ProtoMessage() {}
 
 func (x *StopMailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[122]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7395,7 +7577,7 @@ func (x *StopMailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMailResponse.ProtoReflect.Descriptor instead.
 func (*StopMailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{122}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{124}
 }
 
 type BeginTotpRequest struct {
@@ -7407,7 +7589,7 @@ type BeginTotpRequest struct {
 
 func (x *BeginTotpRequest) Reset() {
 	*x = BeginTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[123]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7419,7 +7601,7 @@ func (x *BeginTotpRequest) String() string {
 func (*BeginTotpRequest) ProtoMessage() {}
 
 func (x *BeginTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[123]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7432,7 +7614,7 @@ func (x *BeginTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTotpRequest.ProtoReflect.Descriptor instead.
 func (*BeginTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{123}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *BeginTotpRequest) GetPassword() string {
@@ -7452,7 +7634,7 @@ type BeginTotpResponse struct {
 
 func (x *BeginTotpResponse) Reset() {
 	*x = BeginTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[124]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7464,7 +7646,7 @@ func (x *BeginTotpResponse) String() string {
 func (*BeginTotpResponse) ProtoMessage() {}
 
 func (x *BeginTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[124]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7477,7 +7659,7 @@ func (x *BeginTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTotpResponse.ProtoReflect.Descriptor instead.
 func (*BeginTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{124}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *BeginTotpResponse) GetSecret() string {
@@ -7503,7 +7685,7 @@ type ConfirmTotpRequest struct {
 
 func (x *ConfirmTotpRequest) Reset() {
 	*x = ConfirmTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[125]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7515,7 +7697,7 @@ func (x *ConfirmTotpRequest) String() string {
 func (*ConfirmTotpRequest) ProtoMessage() {}
 
 func (x *ConfirmTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[125]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7528,7 +7710,7 @@ func (x *ConfirmTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTotpRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{125}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ConfirmTotpRequest) GetCode() string {
@@ -7547,7 +7729,7 @@ type ConfirmTotpResponse struct {
 
 func (x *ConfirmTotpResponse) Reset() {
 	*x = ConfirmTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[126]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7559,7 +7741,7 @@ func (x *ConfirmTotpResponse) String() string {
 func (*ConfirmTotpResponse) ProtoMessage() {}
 
 func (x *ConfirmTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[126]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7572,7 +7754,7 @@ func (x *ConfirmTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTotpResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{126}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ConfirmTotpResponse) GetRecoveryCodes() []string {
@@ -7593,7 +7775,7 @@ type RemoveTotpRequest struct {
 
 func (x *RemoveTotpRequest) Reset() {
 	*x = RemoveTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[127]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7605,7 +7787,7 @@ func (x *RemoveTotpRequest) String() string {
 func (*RemoveTotpRequest) ProtoMessage() {}
 
 func (x *RemoveTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[127]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7618,7 +7800,7 @@ func (x *RemoveTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTotpRequest.ProtoReflect.Descriptor instead.
 func (*RemoveTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{127}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *RemoveTotpRequest) GetPassword() string {
@@ -7650,7 +7832,7 @@ type RemoveTotpResponse struct {
 
 func (x *RemoveTotpResponse) Reset() {
 	*x = RemoveTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[128]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7662,7 +7844,7 @@ func (x *RemoveTotpResponse) String() string {
 func (*RemoveTotpResponse) ProtoMessage() {}
 
 func (x *RemoveTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[128]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7675,14 +7857,14 @@ func (x *RemoveTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTotpResponse.ProtoReflect.Descriptor instead.
 func (*RemoveTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{128}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{130}
 }
 
 var File_raftogram_v1_accounts_proto protoreflect.FileDescriptor
 
 const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\n" +
-	"\x1braftogram/v1/accounts.proto\x12\fraftogram.v1\x1a\x18raftogram/v1/hooks.proto\"\xf2\x06\n" +
+	"\x1braftogram/v1/accounts.proto\x12\fraftogram.v1\x1a\x18raftogram/v1/hooks.proto\"\xc0\b\n" +
 	"\x04User\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
 	"\fdisplay_name\x18\x02 \x01(\tR\vdisplayName\x12\x15\n" +
@@ -7711,14 +7893,23 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\blanguage\x18\x14 \x01(\tH\x02R\blanguage\x12'\n" +
 	"\x0eis_provisioned\x18\x15 \x01(\bH\x03R\risProvisioned\x12/\n" +
 	"\x13last_active_unix_ms\x18\x16 \x01(\x03H\x04R\x10lastActiveUnixMs\x12$\n" +
-	"\rneeds_sign_on\x18\x17 \x01(\bH\x05R\vneedsSignOnB\a\n" +
+	"\rneeds_sign_on\x18\x17 \x01(\bH\x05R\vneedsSignOn\x12 \n" +
+	"\vis_end_user\x18\x18 \x01(\bH\x06R\tisEndUser\x12\x1a\n" +
+	"\asubject\x18\x19 \x01(\tH\aR\asubject\x12<\n" +
+	"\bmetadata\x18\x1a \x03(\v2 .raftogram.v1.User.MetadataEntryR\bmetadata\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
 	"\x05claimB\x06\n" +
 	"\x04zoneB\b\n" +
 	"\x06localeB\x0e\n" +
 	"\fprovisioningB\n" +
 	"\n" +
 	"\bactivityB\t\n" +
-	"\asign_on\"_\n" +
+	"\asign_onB\n" +
+	"\n" +
+	"\bend_userB\a\n" +
+	"\x05login\"_\n" +
 	"\n" +
 	"UserStatus\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\"\n" +
@@ -7763,19 +7954,20 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\tsequences\x18\x03 \x03(\x04R\tsequences\x12&\n" +
 	"\x0fwith_time_zones\x18\x04 \x01(\bR\rwithTimeZones\"<\n" +
 	"\x10GetUsersResponse\x12(\n" +
-	"\x05users\x18\x01 \x03(\v2\x12.raftogram.v1.UserR\x05users\"\xfb\x01\n" +
+	"\x05users\x18\x01 \x03(\v2\x12.raftogram.v1.UserR\x05users\"\x8a\x02\n" +
 	"\x10ListUsersRequest\x12\x16\n" +
 	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12\"\n" +
 	"\rafter_user_id\x18\x02 \x01(\tR\vafterUserId\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x14\n" +
 	"\x05query\x18\x04 \x01(\tR\x05query\x12=\n" +
-	"\x06filter\x18\x05 \x01(\x0e2%.raftogram.v1.ListUsersRequest.FilterR\x06filter\"@\n" +
+	"\x06filter\x18\x05 \x01(\x0e2%.raftogram.v1.ListUsersRequest.FilterR\x06filter\"O\n" +
 	"\x06Filter\x12\r\n" +
 	"\tEVERYBODY\x10\x00\x12\n" +
 	"\n" +
 	"\x06GUESTS\x10\x01\x12\r\n" +
 	"\tUNCLAIMED\x10\x02\x12\f\n" +
-	"\bDISABLED\x10\x03\"X\n" +
+	"\bDISABLED\x10\x03\x12\r\n" +
+	"\tEND_USERS\x10\x04\"X\n" +
 	"\x11ListUsersResponse\x12(\n" +
 	"\x05users\x18\x01 \x03(\v2\x12.raftogram.v1.UserR\x05users\x12\x19\n" +
 	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\xb0\x02\n" +
@@ -7796,7 +7988,16 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x19\n" +
 	"\btoken_id\x18\x03 \x01(\tR\atokenId\x12&\n" +
-	"\x0fexpires_unix_ms\x18\x04 \x01(\x03R\rexpiresUnixMs\"d\n" +
+	"\x0fexpires_unix_ms\x18\x04 \x01(\x03R\rexpiresUnixMs\"\xd8\x01\n" +
+	"\x11SetEndUserRequest\x12\x18\n" +
+	"\asubject\x18\x01 \x01(\tR\asubject\x12!\n" +
+	"\fdisplay_name\x18\x02 \x01(\tR\vdisplayName\x12I\n" +
+	"\bmetadata\x18\x03 \x03(\v2-.raftogram.v1.SetEndUserRequest.MetadataEntryR\bmetadata\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"-\n" +
+	"\x11GetEndUserRequest\x12\x18\n" +
+	"\asubject\x18\x01 \x01(\tR\asubject\"d\n" +
 	"\x10CreateBotRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
 	"\fdisplay_name\x18\x02 \x01(\tR\vdisplayName\x12\x14\n" +
@@ -8204,7 +8405,7 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\aSESSION\x10\x01\x12\a\n" +
 	"\x03API\x10\x02\x12\n" +
 	"\n" +
-	"\x06INVITE\x10\x032\x97+\n" +
+	"\x06INVITE\x10\x032\xb2,\n" +
 	"\bAccounts\x12F\n" +
 	"\bRegister\x12\x1d.raftogram.v1.RegisterRequest\x1a\x1b.raftogram.v1.LoginResponse\x12E\n" +
 	"\x05Login\x12\x1a.raftogram.v1.LoginRequest\x1a\x1b.raftogram.v1.LoginResponse\"\x03\x90\x02\x02\x12C\n" +
@@ -8216,7 +8417,11 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\bGetUsers\x12\x1d.raftogram.v1.GetUsersRequest\x1a\x1e.raftogram.v1.GetUsersResponse\"\x03\x90\x02\x01\x12Q\n" +
 	"\tListUsers\x12\x1e.raftogram.v1.ListUsersRequest\x1a\x1f.raftogram.v1.ListUsersResponse\"\x03\x90\x02\x01\x12U\n" +
 	"\fCreateInvite\x12!.raftogram.v1.CreateInviteRequest\x1a\".raftogram.v1.CreateInviteResponse\x12G\n" +
-	"\tCreateBot\x12\x1e.raftogram.v1.CreateBotRequest\x1a\x1a.raftogram.v1.UserResponse\x12E\n" +
+	"\tCreateBot\x12\x1e.raftogram.v1.CreateBotRequest\x1a\x1a.raftogram.v1.UserResponse\x12I\n" +
+	"\n" +
+	"SetEndUser\x12\x1f.raftogram.v1.SetEndUserRequest\x1a\x1a.raftogram.v1.UserResponse\x12N\n" +
+	"\n" +
+	"GetEndUser\x12\x1f.raftogram.v1.GetEndUserRequest\x1a\x1a.raftogram.v1.UserResponse\"\x03\x90\x02\x01\x12E\n" +
 	"\bSetRoles\x12\x1d.raftogram.v1.SetRolesRequest\x1a\x1a.raftogram.v1.UserResponse\x12R\n" +
 	"\vSetDisabled\x12 .raftogram.v1.SetDisabledRequest\x1a!.raftogram.v1.SetDisabledResponse\x12R\n" +
 	"\vCreateToken\x12 .raftogram.v1.CreateTokenRequest\x1a!.raftogram.v1.CreateTokenResponse\x12T\n" +
@@ -8291,7 +8496,7 @@ func file_raftogram_v1_accounts_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_accounts_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 129)
+var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 133)
 var file_raftogram_v1_accounts_proto_goTypes = []any{
 	(TokenKind)(0),                         // 0: raftogram.v1.TokenKind
 	(ListUsersRequest_Filter)(0),           // 1: raftogram.v1.ListUsersRequest.Filter
@@ -8315,288 +8520,298 @@ var file_raftogram_v1_accounts_proto_goTypes = []any{
 	(*ListUsersResponse)(nil),              // 19: raftogram.v1.ListUsersResponse
 	(*CreateInviteRequest)(nil),            // 20: raftogram.v1.CreateInviteRequest
 	(*CreateInviteResponse)(nil),           // 21: raftogram.v1.CreateInviteResponse
-	(*CreateBotRequest)(nil),               // 22: raftogram.v1.CreateBotRequest
-	(*SetRolesRequest)(nil),                // 23: raftogram.v1.SetRolesRequest
-	(*SetDisabledRequest)(nil),             // 24: raftogram.v1.SetDisabledRequest
-	(*SetDisabledResponse)(nil),            // 25: raftogram.v1.SetDisabledResponse
-	(*CreateTokenRequest)(nil),             // 26: raftogram.v1.CreateTokenRequest
-	(*CreateTokenResponse)(nil),            // 27: raftogram.v1.CreateTokenResponse
-	(*ListTokensRequest)(nil),              // 28: raftogram.v1.ListTokensRequest
-	(*Token)(nil),                          // 29: raftogram.v1.Token
-	(*ListTokensResponse)(nil),             // 30: raftogram.v1.ListTokensResponse
-	(*RevokeTokenRequest)(nil),             // 31: raftogram.v1.RevokeTokenRequest
-	(*RevokeTokenResponse)(nil),            // 32: raftogram.v1.RevokeTokenResponse
-	(*AdoptTokenRequest)(nil),              // 33: raftogram.v1.AdoptTokenRequest
-	(*AdoptTokenResponse)(nil),             // 34: raftogram.v1.AdoptTokenResponse
-	(*SuggestUserIdRequest)(nil),           // 35: raftogram.v1.SuggestUserIdRequest
-	(*SuggestUserIdResponse)(nil),          // 36: raftogram.v1.SuggestUserIdResponse
-	(*GetLoginOptionsRequest)(nil),         // 37: raftogram.v1.GetLoginOptionsRequest
-	(*GetLoginOptionsResponse)(nil),        // 38: raftogram.v1.GetLoginOptionsResponse
-	(*CreateUserRequest)(nil),              // 39: raftogram.v1.CreateUserRequest
-	(*LinkIdentityRequest)(nil),            // 40: raftogram.v1.LinkIdentityRequest
-	(*ConnectIdentityRequest)(nil),         // 41: raftogram.v1.ConnectIdentityRequest
-	(*ConnectIdentityResponse)(nil),        // 42: raftogram.v1.ConnectIdentityResponse
-	(*SetStatusRequest)(nil),               // 43: raftogram.v1.SetStatusRequest
-	(*SetAvatarRequest)(nil),               // 44: raftogram.v1.SetAvatarRequest
-	(*GetAvatarRequest)(nil),               // 45: raftogram.v1.GetAvatarRequest
-	(*GetAvatarResponse)(nil),              // 46: raftogram.v1.GetAvatarResponse
-	(*GetOnlineRequest)(nil),               // 47: raftogram.v1.GetOnlineRequest
-	(*GetOnlineResponse)(nil),              // 48: raftogram.v1.GetOnlineResponse
-	(*EraseUserRequest)(nil),               // 49: raftogram.v1.EraseUserRequest
-	(*EraseUserResponse)(nil),              // 50: raftogram.v1.EraseUserResponse
-	(*ListHandoversRequest)(nil),           // 51: raftogram.v1.ListHandoversRequest
-	(*OwnedChannel)(nil),                   // 52: raftogram.v1.OwnedChannel
-	(*BotToken)(nil),                       // 53: raftogram.v1.BotToken
-	(*ListHandoversResponse)(nil),          // 54: raftogram.v1.ListHandoversResponse
-	(*SetGuestRequest)(nil),                // 55: raftogram.v1.SetGuestRequest
-	(*Group)(nil),                          // 56: raftogram.v1.Group
-	(*GroupResponse)(nil),                  // 57: raftogram.v1.GroupResponse
-	(*SetGroupRequest)(nil),                // 58: raftogram.v1.SetGroupRequest
-	(*DeleteGroupRequest)(nil),             // 59: raftogram.v1.DeleteGroupRequest
-	(*ListGroupsRequest)(nil),              // 60: raftogram.v1.ListGroupsRequest
-	(*ListGroupsResponse)(nil),             // 61: raftogram.v1.ListGroupsResponse
-	(*SetGroupChannelsRequest)(nil),        // 62: raftogram.v1.SetGroupChannelsRequest
-	(*ProvisionedUser)(nil),                // 63: raftogram.v1.ProvisionedUser
-	(*ProvisionUserRequest)(nil),           // 64: raftogram.v1.ProvisionUserRequest
-	(*ProvisionUserResponse)(nil),          // 65: raftogram.v1.ProvisionUserResponse
-	(*DeprovisionUserRequest)(nil),         // 66: raftogram.v1.DeprovisionUserRequest
-	(*DeprovisionUserResponse)(nil),        // 67: raftogram.v1.DeprovisionUserResponse
-	(*ListProvisionedUsersRequest)(nil),    // 68: raftogram.v1.ListProvisionedUsersRequest
-	(*ListProvisionedUsersResponse)(nil),   // 69: raftogram.v1.ListProvisionedUsersResponse
-	(*ProvisionedGroup)(nil),               // 70: raftogram.v1.ProvisionedGroup
-	(*ProvisionGroupRequest)(nil),          // 71: raftogram.v1.ProvisionGroupRequest
-	(*ProvisionGroupResponse)(nil),         // 72: raftogram.v1.ProvisionGroupResponse
-	(*ListProvisionedGroupsRequest)(nil),   // 73: raftogram.v1.ListProvisionedGroupsRequest
-	(*ListProvisionedGroupsResponse)(nil),  // 74: raftogram.v1.ListProvisionedGroupsResponse
-	(*GetProvisioningStatusRequest)(nil),   // 75: raftogram.v1.GetProvisioningStatusRequest
-	(*ProvisioningError)(nil),              // 76: raftogram.v1.ProvisioningError
-	(*GetProvisioningStatusResponse)(nil),  // 77: raftogram.v1.GetProvisioningStatusResponse
-	(*GetActivityRequest)(nil),             // 78: raftogram.v1.GetActivityRequest
-	(*ActivityWeek)(nil),                   // 79: raftogram.v1.ActivityWeek
-	(*GetActivityResponse)(nil),            // 80: raftogram.v1.GetActivityResponse
-	(*SetOrganizationRequest)(nil),         // 81: raftogram.v1.SetOrganizationRequest
-	(*GetOrganizationRequest)(nil),         // 82: raftogram.v1.GetOrganizationRequest
-	(*OrganizationResponse)(nil),           // 83: raftogram.v1.OrganizationResponse
-	(*LinkPattern)(nil),                    // 84: raftogram.v1.LinkPattern
-	(*SetLinksRequest)(nil),                // 85: raftogram.v1.SetLinksRequest
-	(*SetLinksResponse)(nil),               // 86: raftogram.v1.SetLinksResponse
-	(*RetentionPolicy)(nil),                // 87: raftogram.v1.RetentionPolicy
-	(*SetRetentionPolicyRequest)(nil),      // 88: raftogram.v1.SetRetentionPolicyRequest
-	(*GetRetentionPolicyRequest)(nil),      // 89: raftogram.v1.GetRetentionPolicyRequest
-	(*RetentionPolicyResponse)(nil),        // 90: raftogram.v1.RetentionPolicyResponse
-	(*PreviewRetentionPolicyResponse)(nil), // 91: raftogram.v1.PreviewRetentionPolicyResponse
-	(*Hold)(nil),                           // 92: raftogram.v1.Hold
-	(*SetHoldRequest)(nil),                 // 93: raftogram.v1.SetHoldRequest
-	(*SetHoldResponse)(nil),                // 94: raftogram.v1.SetHoldResponse
-	(*ReleaseHoldRequest)(nil),             // 95: raftogram.v1.ReleaseHoldRequest
-	(*ReleaseHoldResponse)(nil),            // 96: raftogram.v1.ReleaseHoldResponse
-	(*ListHoldsRequest)(nil),               // 97: raftogram.v1.ListHoldsRequest
-	(*ListHoldsResponse)(nil),              // 98: raftogram.v1.ListHoldsResponse
-	(*GetHoldRequest)(nil),                 // 99: raftogram.v1.GetHoldRequest
-	(*GetHoldResponse)(nil),                // 100: raftogram.v1.GetHoldResponse
-	(*GetLogoRequest)(nil),                 // 101: raftogram.v1.GetLogoRequest
-	(*GetLogoResponse)(nil),                // 102: raftogram.v1.GetLogoResponse
-	(*ListAdminEventsRequest)(nil),         // 103: raftogram.v1.ListAdminEventsRequest
-	(*AdminEvent)(nil),                     // 104: raftogram.v1.AdminEvent
-	(*ListAdminEventsResponse)(nil),        // 105: raftogram.v1.ListAdminEventsResponse
-	(*RenewSessionRequest)(nil),            // 106: raftogram.v1.RenewSessionRequest
-	(*RequestPasswordResetRequest)(nil),    // 107: raftogram.v1.RequestPasswordResetRequest
-	(*RequestPasswordResetResponse)(nil),   // 108: raftogram.v1.RequestPasswordResetResponse
-	(*SetEmailRequest)(nil),                // 109: raftogram.v1.SetEmailRequest
-	(*SetEmailResponse)(nil),               // 110: raftogram.v1.SetEmailResponse
-	(*ConfirmEmailRequest)(nil),            // 111: raftogram.v1.ConfirmEmailRequest
-	(*TestMailRequest)(nil),                // 112: raftogram.v1.TestMailRequest
-	(*TestMailResponse)(nil),               // 113: raftogram.v1.TestMailResponse
-	(*GetMailStatusRequest)(nil),           // 114: raftogram.v1.GetMailStatusRequest
-	(*MailedInvite)(nil),                   // 115: raftogram.v1.MailedInvite
-	(*MailFailure)(nil),                    // 116: raftogram.v1.MailFailure
-	(*GetMailStatusResponse)(nil),          // 117: raftogram.v1.GetMailStatusResponse
-	(*NotificationHours)(nil),              // 118: raftogram.v1.NotificationHours
-	(*NotificationSettings)(nil),           // 119: raftogram.v1.NotificationSettings
-	(*SetNotificationsRequest)(nil),        // 120: raftogram.v1.SetNotificationsRequest
-	(*GetNotificationsRequest)(nil),        // 121: raftogram.v1.GetNotificationsRequest
-	(*NotificationsResponse)(nil),          // 122: raftogram.v1.NotificationsResponse
-	(*StopMailRequest)(nil),                // 123: raftogram.v1.StopMailRequest
-	(*StopMailResponse)(nil),               // 124: raftogram.v1.StopMailResponse
-	(*BeginTotpRequest)(nil),               // 125: raftogram.v1.BeginTotpRequest
-	(*BeginTotpResponse)(nil),              // 126: raftogram.v1.BeginTotpResponse
-	(*ConfirmTotpRequest)(nil),             // 127: raftogram.v1.ConfirmTotpRequest
-	(*ConfirmTotpResponse)(nil),            // 128: raftogram.v1.ConfirmTotpResponse
-	(*RemoveTotpRequest)(nil),              // 129: raftogram.v1.RemoveTotpRequest
-	(*RemoveTotpResponse)(nil),             // 130: raftogram.v1.RemoveTotpResponse
-	(*Hook)(nil),                           // 131: raftogram.v1.Hook
+	(*SetEndUserRequest)(nil),              // 22: raftogram.v1.SetEndUserRequest
+	(*GetEndUserRequest)(nil),              // 23: raftogram.v1.GetEndUserRequest
+	(*CreateBotRequest)(nil),               // 24: raftogram.v1.CreateBotRequest
+	(*SetRolesRequest)(nil),                // 25: raftogram.v1.SetRolesRequest
+	(*SetDisabledRequest)(nil),             // 26: raftogram.v1.SetDisabledRequest
+	(*SetDisabledResponse)(nil),            // 27: raftogram.v1.SetDisabledResponse
+	(*CreateTokenRequest)(nil),             // 28: raftogram.v1.CreateTokenRequest
+	(*CreateTokenResponse)(nil),            // 29: raftogram.v1.CreateTokenResponse
+	(*ListTokensRequest)(nil),              // 30: raftogram.v1.ListTokensRequest
+	(*Token)(nil),                          // 31: raftogram.v1.Token
+	(*ListTokensResponse)(nil),             // 32: raftogram.v1.ListTokensResponse
+	(*RevokeTokenRequest)(nil),             // 33: raftogram.v1.RevokeTokenRequest
+	(*RevokeTokenResponse)(nil),            // 34: raftogram.v1.RevokeTokenResponse
+	(*AdoptTokenRequest)(nil),              // 35: raftogram.v1.AdoptTokenRequest
+	(*AdoptTokenResponse)(nil),             // 36: raftogram.v1.AdoptTokenResponse
+	(*SuggestUserIdRequest)(nil),           // 37: raftogram.v1.SuggestUserIdRequest
+	(*SuggestUserIdResponse)(nil),          // 38: raftogram.v1.SuggestUserIdResponse
+	(*GetLoginOptionsRequest)(nil),         // 39: raftogram.v1.GetLoginOptionsRequest
+	(*GetLoginOptionsResponse)(nil),        // 40: raftogram.v1.GetLoginOptionsResponse
+	(*CreateUserRequest)(nil),              // 41: raftogram.v1.CreateUserRequest
+	(*LinkIdentityRequest)(nil),            // 42: raftogram.v1.LinkIdentityRequest
+	(*ConnectIdentityRequest)(nil),         // 43: raftogram.v1.ConnectIdentityRequest
+	(*ConnectIdentityResponse)(nil),        // 44: raftogram.v1.ConnectIdentityResponse
+	(*SetStatusRequest)(nil),               // 45: raftogram.v1.SetStatusRequest
+	(*SetAvatarRequest)(nil),               // 46: raftogram.v1.SetAvatarRequest
+	(*GetAvatarRequest)(nil),               // 47: raftogram.v1.GetAvatarRequest
+	(*GetAvatarResponse)(nil),              // 48: raftogram.v1.GetAvatarResponse
+	(*GetOnlineRequest)(nil),               // 49: raftogram.v1.GetOnlineRequest
+	(*GetOnlineResponse)(nil),              // 50: raftogram.v1.GetOnlineResponse
+	(*EraseUserRequest)(nil),               // 51: raftogram.v1.EraseUserRequest
+	(*EraseUserResponse)(nil),              // 52: raftogram.v1.EraseUserResponse
+	(*ListHandoversRequest)(nil),           // 53: raftogram.v1.ListHandoversRequest
+	(*OwnedChannel)(nil),                   // 54: raftogram.v1.OwnedChannel
+	(*BotToken)(nil),                       // 55: raftogram.v1.BotToken
+	(*ListHandoversResponse)(nil),          // 56: raftogram.v1.ListHandoversResponse
+	(*SetGuestRequest)(nil),                // 57: raftogram.v1.SetGuestRequest
+	(*Group)(nil),                          // 58: raftogram.v1.Group
+	(*GroupResponse)(nil),                  // 59: raftogram.v1.GroupResponse
+	(*SetGroupRequest)(nil),                // 60: raftogram.v1.SetGroupRequest
+	(*DeleteGroupRequest)(nil),             // 61: raftogram.v1.DeleteGroupRequest
+	(*ListGroupsRequest)(nil),              // 62: raftogram.v1.ListGroupsRequest
+	(*ListGroupsResponse)(nil),             // 63: raftogram.v1.ListGroupsResponse
+	(*SetGroupChannelsRequest)(nil),        // 64: raftogram.v1.SetGroupChannelsRequest
+	(*ProvisionedUser)(nil),                // 65: raftogram.v1.ProvisionedUser
+	(*ProvisionUserRequest)(nil),           // 66: raftogram.v1.ProvisionUserRequest
+	(*ProvisionUserResponse)(nil),          // 67: raftogram.v1.ProvisionUserResponse
+	(*DeprovisionUserRequest)(nil),         // 68: raftogram.v1.DeprovisionUserRequest
+	(*DeprovisionUserResponse)(nil),        // 69: raftogram.v1.DeprovisionUserResponse
+	(*ListProvisionedUsersRequest)(nil),    // 70: raftogram.v1.ListProvisionedUsersRequest
+	(*ListProvisionedUsersResponse)(nil),   // 71: raftogram.v1.ListProvisionedUsersResponse
+	(*ProvisionedGroup)(nil),               // 72: raftogram.v1.ProvisionedGroup
+	(*ProvisionGroupRequest)(nil),          // 73: raftogram.v1.ProvisionGroupRequest
+	(*ProvisionGroupResponse)(nil),         // 74: raftogram.v1.ProvisionGroupResponse
+	(*ListProvisionedGroupsRequest)(nil),   // 75: raftogram.v1.ListProvisionedGroupsRequest
+	(*ListProvisionedGroupsResponse)(nil),  // 76: raftogram.v1.ListProvisionedGroupsResponse
+	(*GetProvisioningStatusRequest)(nil),   // 77: raftogram.v1.GetProvisioningStatusRequest
+	(*ProvisioningError)(nil),              // 78: raftogram.v1.ProvisioningError
+	(*GetProvisioningStatusResponse)(nil),  // 79: raftogram.v1.GetProvisioningStatusResponse
+	(*GetActivityRequest)(nil),             // 80: raftogram.v1.GetActivityRequest
+	(*ActivityWeek)(nil),                   // 81: raftogram.v1.ActivityWeek
+	(*GetActivityResponse)(nil),            // 82: raftogram.v1.GetActivityResponse
+	(*SetOrganizationRequest)(nil),         // 83: raftogram.v1.SetOrganizationRequest
+	(*GetOrganizationRequest)(nil),         // 84: raftogram.v1.GetOrganizationRequest
+	(*OrganizationResponse)(nil),           // 85: raftogram.v1.OrganizationResponse
+	(*LinkPattern)(nil),                    // 86: raftogram.v1.LinkPattern
+	(*SetLinksRequest)(nil),                // 87: raftogram.v1.SetLinksRequest
+	(*SetLinksResponse)(nil),               // 88: raftogram.v1.SetLinksResponse
+	(*RetentionPolicy)(nil),                // 89: raftogram.v1.RetentionPolicy
+	(*SetRetentionPolicyRequest)(nil),      // 90: raftogram.v1.SetRetentionPolicyRequest
+	(*GetRetentionPolicyRequest)(nil),      // 91: raftogram.v1.GetRetentionPolicyRequest
+	(*RetentionPolicyResponse)(nil),        // 92: raftogram.v1.RetentionPolicyResponse
+	(*PreviewRetentionPolicyResponse)(nil), // 93: raftogram.v1.PreviewRetentionPolicyResponse
+	(*Hold)(nil),                           // 94: raftogram.v1.Hold
+	(*SetHoldRequest)(nil),                 // 95: raftogram.v1.SetHoldRequest
+	(*SetHoldResponse)(nil),                // 96: raftogram.v1.SetHoldResponse
+	(*ReleaseHoldRequest)(nil),             // 97: raftogram.v1.ReleaseHoldRequest
+	(*ReleaseHoldResponse)(nil),            // 98: raftogram.v1.ReleaseHoldResponse
+	(*ListHoldsRequest)(nil),               // 99: raftogram.v1.ListHoldsRequest
+	(*ListHoldsResponse)(nil),              // 100: raftogram.v1.ListHoldsResponse
+	(*GetHoldRequest)(nil),                 // 101: raftogram.v1.GetHoldRequest
+	(*GetHoldResponse)(nil),                // 102: raftogram.v1.GetHoldResponse
+	(*GetLogoRequest)(nil),                 // 103: raftogram.v1.GetLogoRequest
+	(*GetLogoResponse)(nil),                // 104: raftogram.v1.GetLogoResponse
+	(*ListAdminEventsRequest)(nil),         // 105: raftogram.v1.ListAdminEventsRequest
+	(*AdminEvent)(nil),                     // 106: raftogram.v1.AdminEvent
+	(*ListAdminEventsResponse)(nil),        // 107: raftogram.v1.ListAdminEventsResponse
+	(*RenewSessionRequest)(nil),            // 108: raftogram.v1.RenewSessionRequest
+	(*RequestPasswordResetRequest)(nil),    // 109: raftogram.v1.RequestPasswordResetRequest
+	(*RequestPasswordResetResponse)(nil),   // 110: raftogram.v1.RequestPasswordResetResponse
+	(*SetEmailRequest)(nil),                // 111: raftogram.v1.SetEmailRequest
+	(*SetEmailResponse)(nil),               // 112: raftogram.v1.SetEmailResponse
+	(*ConfirmEmailRequest)(nil),            // 113: raftogram.v1.ConfirmEmailRequest
+	(*TestMailRequest)(nil),                // 114: raftogram.v1.TestMailRequest
+	(*TestMailResponse)(nil),               // 115: raftogram.v1.TestMailResponse
+	(*GetMailStatusRequest)(nil),           // 116: raftogram.v1.GetMailStatusRequest
+	(*MailedInvite)(nil),                   // 117: raftogram.v1.MailedInvite
+	(*MailFailure)(nil),                    // 118: raftogram.v1.MailFailure
+	(*GetMailStatusResponse)(nil),          // 119: raftogram.v1.GetMailStatusResponse
+	(*NotificationHours)(nil),              // 120: raftogram.v1.NotificationHours
+	(*NotificationSettings)(nil),           // 121: raftogram.v1.NotificationSettings
+	(*SetNotificationsRequest)(nil),        // 122: raftogram.v1.SetNotificationsRequest
+	(*GetNotificationsRequest)(nil),        // 123: raftogram.v1.GetNotificationsRequest
+	(*NotificationsResponse)(nil),          // 124: raftogram.v1.NotificationsResponse
+	(*StopMailRequest)(nil),                // 125: raftogram.v1.StopMailRequest
+	(*StopMailResponse)(nil),               // 126: raftogram.v1.StopMailResponse
+	(*BeginTotpRequest)(nil),               // 127: raftogram.v1.BeginTotpRequest
+	(*BeginTotpResponse)(nil),              // 128: raftogram.v1.BeginTotpResponse
+	(*ConfirmTotpRequest)(nil),             // 129: raftogram.v1.ConfirmTotpRequest
+	(*ConfirmTotpResponse)(nil),            // 130: raftogram.v1.ConfirmTotpResponse
+	(*RemoveTotpRequest)(nil),              // 131: raftogram.v1.RemoveTotpRequest
+	(*RemoveTotpResponse)(nil),             // 132: raftogram.v1.RemoveTotpResponse
+	nil,                                    // 133: raftogram.v1.User.MetadataEntry
+	nil,                                    // 134: raftogram.v1.SetEndUserRequest.MetadataEntry
+	(*Hook)(nil),                           // 135: raftogram.v1.Hook
 }
 var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	3,   // 0: raftogram.v1.User.status:type_name -> raftogram.v1.UserStatus
-	2,   // 1: raftogram.v1.UserResponse.user:type_name -> raftogram.v1.User
-	2,   // 2: raftogram.v1.LoginResponse.user:type_name -> raftogram.v1.User
-	2,   // 3: raftogram.v1.GetUsersResponse.users:type_name -> raftogram.v1.User
-	1,   // 4: raftogram.v1.ListUsersRequest.filter:type_name -> raftogram.v1.ListUsersRequest.Filter
-	2,   // 5: raftogram.v1.ListUsersResponse.users:type_name -> raftogram.v1.User
-	131, // 6: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
-	0,   // 7: raftogram.v1.Token.kind:type_name -> raftogram.v1.TokenKind
-	29,  // 8: raftogram.v1.ListTokensResponse.tokens:type_name -> raftogram.v1.Token
-	29,  // 9: raftogram.v1.BotToken.token:type_name -> raftogram.v1.Token
-	52,  // 10: raftogram.v1.ListHandoversResponse.channels:type_name -> raftogram.v1.OwnedChannel
-	53,  // 11: raftogram.v1.ListHandoversResponse.bot_tokens:type_name -> raftogram.v1.BotToken
-	56,  // 12: raftogram.v1.GroupResponse.group:type_name -> raftogram.v1.Group
-	56,  // 13: raftogram.v1.ListGroupsResponse.groups:type_name -> raftogram.v1.Group
-	63,  // 14: raftogram.v1.ProvisionUserRequest.user:type_name -> raftogram.v1.ProvisionedUser
-	63,  // 15: raftogram.v1.ProvisionUserResponse.user:type_name -> raftogram.v1.ProvisionedUser
-	63,  // 16: raftogram.v1.ListProvisionedUsersRequest.filter:type_name -> raftogram.v1.ProvisionedUser
-	63,  // 17: raftogram.v1.ListProvisionedUsersResponse.users:type_name -> raftogram.v1.ProvisionedUser
-	70,  // 18: raftogram.v1.ProvisionGroupRequest.group:type_name -> raftogram.v1.ProvisionedGroup
-	70,  // 19: raftogram.v1.ProvisionGroupResponse.group:type_name -> raftogram.v1.ProvisionedGroup
-	70,  // 20: raftogram.v1.ListProvisionedGroupsRequest.filter:type_name -> raftogram.v1.ProvisionedGroup
-	70,  // 21: raftogram.v1.ListProvisionedGroupsResponse.groups:type_name -> raftogram.v1.ProvisionedGroup
-	76,  // 22: raftogram.v1.GetProvisioningStatusResponse.errors:type_name -> raftogram.v1.ProvisioningError
-	79,  // 23: raftogram.v1.GetActivityResponse.weeks:type_name -> raftogram.v1.ActivityWeek
-	84,  // 24: raftogram.v1.OrganizationResponse.patterns:type_name -> raftogram.v1.LinkPattern
-	84,  // 25: raftogram.v1.SetLinksRequest.patterns:type_name -> raftogram.v1.LinkPattern
-	84,  // 26: raftogram.v1.SetLinksResponse.patterns:type_name -> raftogram.v1.LinkPattern
-	87,  // 27: raftogram.v1.RetentionPolicyResponse.policy:type_name -> raftogram.v1.RetentionPolicy
-	87,  // 28: raftogram.v1.RetentionPolicyResponse.pending:type_name -> raftogram.v1.RetentionPolicy
-	92,  // 29: raftogram.v1.ListHoldsResponse.holds:type_name -> raftogram.v1.Hold
-	92,  // 30: raftogram.v1.GetHoldResponse.hold:type_name -> raftogram.v1.Hold
-	104, // 31: raftogram.v1.ListAdminEventsResponse.events:type_name -> raftogram.v1.AdminEvent
-	116, // 32: raftogram.v1.GetMailStatusResponse.failures:type_name -> raftogram.v1.MailFailure
-	115, // 33: raftogram.v1.GetMailStatusResponse.invites:type_name -> raftogram.v1.MailedInvite
-	118, // 34: raftogram.v1.NotificationSettings.hours:type_name -> raftogram.v1.NotificationHours
-	119, // 35: raftogram.v1.SetNotificationsRequest.settings:type_name -> raftogram.v1.NotificationSettings
-	119, // 36: raftogram.v1.NotificationsResponse.settings:type_name -> raftogram.v1.NotificationSettings
-	5,   // 37: raftogram.v1.Accounts.Register:input_type -> raftogram.v1.RegisterRequest
-	6,   // 38: raftogram.v1.Accounts.Login:input_type -> raftogram.v1.LoginRequest
-	10,  // 39: raftogram.v1.Accounts.Logout:input_type -> raftogram.v1.LogoutRequest
-	12,  // 40: raftogram.v1.Accounts.WhoAmI:input_type -> raftogram.v1.WhoAmIRequest
-	13,  // 41: raftogram.v1.Accounts.SetProfile:input_type -> raftogram.v1.SetProfileRequest
-	14,  // 42: raftogram.v1.Accounts.ChangePassword:input_type -> raftogram.v1.ChangePasswordRequest
-	16,  // 43: raftogram.v1.Accounts.GetUsers:input_type -> raftogram.v1.GetUsersRequest
-	18,  // 44: raftogram.v1.Accounts.ListUsers:input_type -> raftogram.v1.ListUsersRequest
-	20,  // 45: raftogram.v1.Accounts.CreateInvite:input_type -> raftogram.v1.CreateInviteRequest
-	22,  // 46: raftogram.v1.Accounts.CreateBot:input_type -> raftogram.v1.CreateBotRequest
-	23,  // 47: raftogram.v1.Accounts.SetRoles:input_type -> raftogram.v1.SetRolesRequest
-	24,  // 48: raftogram.v1.Accounts.SetDisabled:input_type -> raftogram.v1.SetDisabledRequest
-	26,  // 49: raftogram.v1.Accounts.CreateToken:input_type -> raftogram.v1.CreateTokenRequest
-	28,  // 50: raftogram.v1.Accounts.ListTokens:input_type -> raftogram.v1.ListTokensRequest
-	31,  // 51: raftogram.v1.Accounts.RevokeToken:input_type -> raftogram.v1.RevokeTokenRequest
-	33,  // 52: raftogram.v1.Accounts.AdoptToken:input_type -> raftogram.v1.AdoptTokenRequest
-	35,  // 53: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
-	37,  // 54: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
-	39,  // 55: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
-	40,  // 56: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
-	41,  // 57: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
-	43,  // 58: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
-	44,  // 59: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
-	45,  // 60: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
-	47,  // 61: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
-	49,  // 62: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
-	51,  // 63: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
-	55,  // 64: raftogram.v1.Accounts.SetGuest:input_type -> raftogram.v1.SetGuestRequest
-	58,  // 65: raftogram.v1.Accounts.SetGroup:input_type -> raftogram.v1.SetGroupRequest
-	59,  // 66: raftogram.v1.Accounts.DeleteGroup:input_type -> raftogram.v1.DeleteGroupRequest
-	60,  // 67: raftogram.v1.Accounts.ListGroups:input_type -> raftogram.v1.ListGroupsRequest
-	62,  // 68: raftogram.v1.Accounts.SetGroupChannels:input_type -> raftogram.v1.SetGroupChannelsRequest
-	64,  // 69: raftogram.v1.Accounts.ProvisionUser:input_type -> raftogram.v1.ProvisionUserRequest
-	66,  // 70: raftogram.v1.Accounts.DeprovisionUser:input_type -> raftogram.v1.DeprovisionUserRequest
-	68,  // 71: raftogram.v1.Accounts.ListProvisionedUsers:input_type -> raftogram.v1.ListProvisionedUsersRequest
-	71,  // 72: raftogram.v1.Accounts.ProvisionGroup:input_type -> raftogram.v1.ProvisionGroupRequest
-	73,  // 73: raftogram.v1.Accounts.ListProvisionedGroups:input_type -> raftogram.v1.ListProvisionedGroupsRequest
-	75,  // 74: raftogram.v1.Accounts.GetProvisioningStatus:input_type -> raftogram.v1.GetProvisioningStatusRequest
-	78,  // 75: raftogram.v1.Accounts.GetActivity:input_type -> raftogram.v1.GetActivityRequest
-	81,  // 76: raftogram.v1.Accounts.SetOrganization:input_type -> raftogram.v1.SetOrganizationRequest
-	85,  // 77: raftogram.v1.Accounts.SetLinks:input_type -> raftogram.v1.SetLinksRequest
-	88,  // 78: raftogram.v1.Accounts.SetRetentionPolicy:input_type -> raftogram.v1.SetRetentionPolicyRequest
-	89,  // 79: raftogram.v1.Accounts.GetRetentionPolicy:input_type -> raftogram.v1.GetRetentionPolicyRequest
-	88,  // 80: raftogram.v1.Accounts.PreviewRetentionPolicy:input_type -> raftogram.v1.SetRetentionPolicyRequest
-	93,  // 81: raftogram.v1.Accounts.SetHold:input_type -> raftogram.v1.SetHoldRequest
-	95,  // 82: raftogram.v1.Accounts.ReleaseHold:input_type -> raftogram.v1.ReleaseHoldRequest
-	97,  // 83: raftogram.v1.Accounts.ListHolds:input_type -> raftogram.v1.ListHoldsRequest
-	99,  // 84: raftogram.v1.Accounts.GetHold:input_type -> raftogram.v1.GetHoldRequest
-	82,  // 85: raftogram.v1.Accounts.GetOrganization:input_type -> raftogram.v1.GetOrganizationRequest
-	101, // 86: raftogram.v1.Accounts.GetLogo:input_type -> raftogram.v1.GetLogoRequest
-	103, // 87: raftogram.v1.Accounts.ListAdminEvents:input_type -> raftogram.v1.ListAdminEventsRequest
-	106, // 88: raftogram.v1.Accounts.RenewSession:input_type -> raftogram.v1.RenewSessionRequest
-	107, // 89: raftogram.v1.Accounts.RequestPasswordReset:input_type -> raftogram.v1.RequestPasswordResetRequest
-	109, // 90: raftogram.v1.Accounts.SetEmail:input_type -> raftogram.v1.SetEmailRequest
-	111, // 91: raftogram.v1.Accounts.ConfirmEmail:input_type -> raftogram.v1.ConfirmEmailRequest
-	112, // 92: raftogram.v1.Accounts.TestMail:input_type -> raftogram.v1.TestMailRequest
-	114, // 93: raftogram.v1.Accounts.GetMailStatus:input_type -> raftogram.v1.GetMailStatusRequest
-	120, // 94: raftogram.v1.Accounts.SetNotifications:input_type -> raftogram.v1.SetNotificationsRequest
-	121, // 95: raftogram.v1.Accounts.GetNotifications:input_type -> raftogram.v1.GetNotificationsRequest
-	123, // 96: raftogram.v1.Accounts.StopMail:input_type -> raftogram.v1.StopMailRequest
-	125, // 97: raftogram.v1.Accounts.BeginTotp:input_type -> raftogram.v1.BeginTotpRequest
-	127, // 98: raftogram.v1.Accounts.ConfirmTotp:input_type -> raftogram.v1.ConfirmTotpRequest
-	129, // 99: raftogram.v1.Accounts.RemoveTotp:input_type -> raftogram.v1.RemoveTotpRequest
-	8,   // 100: raftogram.v1.Accounts.ConfirmLogin:input_type -> raftogram.v1.ConfirmLoginRequest
-	7,   // 101: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
-	7,   // 102: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
-	11,  // 103: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
-	4,   // 104: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
-	4,   // 105: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
-	15,  // 106: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
-	17,  // 107: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
-	19,  // 108: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
-	21,  // 109: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
-	4,   // 110: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
-	4,   // 111: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
-	25,  // 112: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
-	27,  // 113: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
-	30,  // 114: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
-	32,  // 115: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
-	34,  // 116: raftogram.v1.Accounts.AdoptToken:output_type -> raftogram.v1.AdoptTokenResponse
-	36,  // 117: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
-	38,  // 118: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
-	4,   // 119: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
-	4,   // 120: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
-	42,  // 121: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
-	4,   // 122: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
-	4,   // 123: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
-	46,  // 124: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
-	48,  // 125: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
-	50,  // 126: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
-	54,  // 127: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
-	4,   // 128: raftogram.v1.Accounts.SetGuest:output_type -> raftogram.v1.UserResponse
-	57,  // 129: raftogram.v1.Accounts.SetGroup:output_type -> raftogram.v1.GroupResponse
-	57,  // 130: raftogram.v1.Accounts.DeleteGroup:output_type -> raftogram.v1.GroupResponse
-	61,  // 131: raftogram.v1.Accounts.ListGroups:output_type -> raftogram.v1.ListGroupsResponse
-	57,  // 132: raftogram.v1.Accounts.SetGroupChannels:output_type -> raftogram.v1.GroupResponse
-	65,  // 133: raftogram.v1.Accounts.ProvisionUser:output_type -> raftogram.v1.ProvisionUserResponse
-	67,  // 134: raftogram.v1.Accounts.DeprovisionUser:output_type -> raftogram.v1.DeprovisionUserResponse
-	69,  // 135: raftogram.v1.Accounts.ListProvisionedUsers:output_type -> raftogram.v1.ListProvisionedUsersResponse
-	72,  // 136: raftogram.v1.Accounts.ProvisionGroup:output_type -> raftogram.v1.ProvisionGroupResponse
-	74,  // 137: raftogram.v1.Accounts.ListProvisionedGroups:output_type -> raftogram.v1.ListProvisionedGroupsResponse
-	77,  // 138: raftogram.v1.Accounts.GetProvisioningStatus:output_type -> raftogram.v1.GetProvisioningStatusResponse
-	80,  // 139: raftogram.v1.Accounts.GetActivity:output_type -> raftogram.v1.GetActivityResponse
-	83,  // 140: raftogram.v1.Accounts.SetOrganization:output_type -> raftogram.v1.OrganizationResponse
-	86,  // 141: raftogram.v1.Accounts.SetLinks:output_type -> raftogram.v1.SetLinksResponse
-	90,  // 142: raftogram.v1.Accounts.SetRetentionPolicy:output_type -> raftogram.v1.RetentionPolicyResponse
-	90,  // 143: raftogram.v1.Accounts.GetRetentionPolicy:output_type -> raftogram.v1.RetentionPolicyResponse
-	91,  // 144: raftogram.v1.Accounts.PreviewRetentionPolicy:output_type -> raftogram.v1.PreviewRetentionPolicyResponse
-	94,  // 145: raftogram.v1.Accounts.SetHold:output_type -> raftogram.v1.SetHoldResponse
-	96,  // 146: raftogram.v1.Accounts.ReleaseHold:output_type -> raftogram.v1.ReleaseHoldResponse
-	98,  // 147: raftogram.v1.Accounts.ListHolds:output_type -> raftogram.v1.ListHoldsResponse
-	100, // 148: raftogram.v1.Accounts.GetHold:output_type -> raftogram.v1.GetHoldResponse
-	83,  // 149: raftogram.v1.Accounts.GetOrganization:output_type -> raftogram.v1.OrganizationResponse
-	102, // 150: raftogram.v1.Accounts.GetLogo:output_type -> raftogram.v1.GetLogoResponse
-	105, // 151: raftogram.v1.Accounts.ListAdminEvents:output_type -> raftogram.v1.ListAdminEventsResponse
-	7,   // 152: raftogram.v1.Accounts.RenewSession:output_type -> raftogram.v1.LoginResponse
-	108, // 153: raftogram.v1.Accounts.RequestPasswordReset:output_type -> raftogram.v1.RequestPasswordResetResponse
-	110, // 154: raftogram.v1.Accounts.SetEmail:output_type -> raftogram.v1.SetEmailResponse
-	4,   // 155: raftogram.v1.Accounts.ConfirmEmail:output_type -> raftogram.v1.UserResponse
-	113, // 156: raftogram.v1.Accounts.TestMail:output_type -> raftogram.v1.TestMailResponse
-	117, // 157: raftogram.v1.Accounts.GetMailStatus:output_type -> raftogram.v1.GetMailStatusResponse
-	122, // 158: raftogram.v1.Accounts.SetNotifications:output_type -> raftogram.v1.NotificationsResponse
-	122, // 159: raftogram.v1.Accounts.GetNotifications:output_type -> raftogram.v1.NotificationsResponse
-	124, // 160: raftogram.v1.Accounts.StopMail:output_type -> raftogram.v1.StopMailResponse
-	126, // 161: raftogram.v1.Accounts.BeginTotp:output_type -> raftogram.v1.BeginTotpResponse
-	128, // 162: raftogram.v1.Accounts.ConfirmTotp:output_type -> raftogram.v1.ConfirmTotpResponse
-	130, // 163: raftogram.v1.Accounts.RemoveTotp:output_type -> raftogram.v1.RemoveTotpResponse
-	9,   // 164: raftogram.v1.Accounts.ConfirmLogin:output_type -> raftogram.v1.ConfirmLoginResponse
-	101, // [101:165] is the sub-list for method output_type
-	37,  // [37:101] is the sub-list for method input_type
-	37,  // [37:37] is the sub-list for extension type_name
-	37,  // [37:37] is the sub-list for extension extendee
-	0,   // [0:37] is the sub-list for field type_name
+	133, // 1: raftogram.v1.User.metadata:type_name -> raftogram.v1.User.MetadataEntry
+	2,   // 2: raftogram.v1.UserResponse.user:type_name -> raftogram.v1.User
+	2,   // 3: raftogram.v1.LoginResponse.user:type_name -> raftogram.v1.User
+	2,   // 4: raftogram.v1.GetUsersResponse.users:type_name -> raftogram.v1.User
+	1,   // 5: raftogram.v1.ListUsersRequest.filter:type_name -> raftogram.v1.ListUsersRequest.Filter
+	2,   // 6: raftogram.v1.ListUsersResponse.users:type_name -> raftogram.v1.User
+	134, // 7: raftogram.v1.SetEndUserRequest.metadata:type_name -> raftogram.v1.SetEndUserRequest.MetadataEntry
+	135, // 8: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
+	0,   // 9: raftogram.v1.Token.kind:type_name -> raftogram.v1.TokenKind
+	31,  // 10: raftogram.v1.ListTokensResponse.tokens:type_name -> raftogram.v1.Token
+	31,  // 11: raftogram.v1.BotToken.token:type_name -> raftogram.v1.Token
+	54,  // 12: raftogram.v1.ListHandoversResponse.channels:type_name -> raftogram.v1.OwnedChannel
+	55,  // 13: raftogram.v1.ListHandoversResponse.bot_tokens:type_name -> raftogram.v1.BotToken
+	58,  // 14: raftogram.v1.GroupResponse.group:type_name -> raftogram.v1.Group
+	58,  // 15: raftogram.v1.ListGroupsResponse.groups:type_name -> raftogram.v1.Group
+	65,  // 16: raftogram.v1.ProvisionUserRequest.user:type_name -> raftogram.v1.ProvisionedUser
+	65,  // 17: raftogram.v1.ProvisionUserResponse.user:type_name -> raftogram.v1.ProvisionedUser
+	65,  // 18: raftogram.v1.ListProvisionedUsersRequest.filter:type_name -> raftogram.v1.ProvisionedUser
+	65,  // 19: raftogram.v1.ListProvisionedUsersResponse.users:type_name -> raftogram.v1.ProvisionedUser
+	72,  // 20: raftogram.v1.ProvisionGroupRequest.group:type_name -> raftogram.v1.ProvisionedGroup
+	72,  // 21: raftogram.v1.ProvisionGroupResponse.group:type_name -> raftogram.v1.ProvisionedGroup
+	72,  // 22: raftogram.v1.ListProvisionedGroupsRequest.filter:type_name -> raftogram.v1.ProvisionedGroup
+	72,  // 23: raftogram.v1.ListProvisionedGroupsResponse.groups:type_name -> raftogram.v1.ProvisionedGroup
+	78,  // 24: raftogram.v1.GetProvisioningStatusResponse.errors:type_name -> raftogram.v1.ProvisioningError
+	81,  // 25: raftogram.v1.GetActivityResponse.weeks:type_name -> raftogram.v1.ActivityWeek
+	86,  // 26: raftogram.v1.OrganizationResponse.patterns:type_name -> raftogram.v1.LinkPattern
+	86,  // 27: raftogram.v1.SetLinksRequest.patterns:type_name -> raftogram.v1.LinkPattern
+	86,  // 28: raftogram.v1.SetLinksResponse.patterns:type_name -> raftogram.v1.LinkPattern
+	89,  // 29: raftogram.v1.RetentionPolicyResponse.policy:type_name -> raftogram.v1.RetentionPolicy
+	89,  // 30: raftogram.v1.RetentionPolicyResponse.pending:type_name -> raftogram.v1.RetentionPolicy
+	94,  // 31: raftogram.v1.ListHoldsResponse.holds:type_name -> raftogram.v1.Hold
+	94,  // 32: raftogram.v1.GetHoldResponse.hold:type_name -> raftogram.v1.Hold
+	106, // 33: raftogram.v1.ListAdminEventsResponse.events:type_name -> raftogram.v1.AdminEvent
+	118, // 34: raftogram.v1.GetMailStatusResponse.failures:type_name -> raftogram.v1.MailFailure
+	117, // 35: raftogram.v1.GetMailStatusResponse.invites:type_name -> raftogram.v1.MailedInvite
+	120, // 36: raftogram.v1.NotificationSettings.hours:type_name -> raftogram.v1.NotificationHours
+	121, // 37: raftogram.v1.SetNotificationsRequest.settings:type_name -> raftogram.v1.NotificationSettings
+	121, // 38: raftogram.v1.NotificationsResponse.settings:type_name -> raftogram.v1.NotificationSettings
+	5,   // 39: raftogram.v1.Accounts.Register:input_type -> raftogram.v1.RegisterRequest
+	6,   // 40: raftogram.v1.Accounts.Login:input_type -> raftogram.v1.LoginRequest
+	10,  // 41: raftogram.v1.Accounts.Logout:input_type -> raftogram.v1.LogoutRequest
+	12,  // 42: raftogram.v1.Accounts.WhoAmI:input_type -> raftogram.v1.WhoAmIRequest
+	13,  // 43: raftogram.v1.Accounts.SetProfile:input_type -> raftogram.v1.SetProfileRequest
+	14,  // 44: raftogram.v1.Accounts.ChangePassword:input_type -> raftogram.v1.ChangePasswordRequest
+	16,  // 45: raftogram.v1.Accounts.GetUsers:input_type -> raftogram.v1.GetUsersRequest
+	18,  // 46: raftogram.v1.Accounts.ListUsers:input_type -> raftogram.v1.ListUsersRequest
+	20,  // 47: raftogram.v1.Accounts.CreateInvite:input_type -> raftogram.v1.CreateInviteRequest
+	24,  // 48: raftogram.v1.Accounts.CreateBot:input_type -> raftogram.v1.CreateBotRequest
+	22,  // 49: raftogram.v1.Accounts.SetEndUser:input_type -> raftogram.v1.SetEndUserRequest
+	23,  // 50: raftogram.v1.Accounts.GetEndUser:input_type -> raftogram.v1.GetEndUserRequest
+	25,  // 51: raftogram.v1.Accounts.SetRoles:input_type -> raftogram.v1.SetRolesRequest
+	26,  // 52: raftogram.v1.Accounts.SetDisabled:input_type -> raftogram.v1.SetDisabledRequest
+	28,  // 53: raftogram.v1.Accounts.CreateToken:input_type -> raftogram.v1.CreateTokenRequest
+	30,  // 54: raftogram.v1.Accounts.ListTokens:input_type -> raftogram.v1.ListTokensRequest
+	33,  // 55: raftogram.v1.Accounts.RevokeToken:input_type -> raftogram.v1.RevokeTokenRequest
+	35,  // 56: raftogram.v1.Accounts.AdoptToken:input_type -> raftogram.v1.AdoptTokenRequest
+	37,  // 57: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
+	39,  // 58: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
+	41,  // 59: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
+	42,  // 60: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
+	43,  // 61: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
+	45,  // 62: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
+	46,  // 63: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
+	47,  // 64: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
+	49,  // 65: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
+	51,  // 66: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
+	53,  // 67: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
+	57,  // 68: raftogram.v1.Accounts.SetGuest:input_type -> raftogram.v1.SetGuestRequest
+	60,  // 69: raftogram.v1.Accounts.SetGroup:input_type -> raftogram.v1.SetGroupRequest
+	61,  // 70: raftogram.v1.Accounts.DeleteGroup:input_type -> raftogram.v1.DeleteGroupRequest
+	62,  // 71: raftogram.v1.Accounts.ListGroups:input_type -> raftogram.v1.ListGroupsRequest
+	64,  // 72: raftogram.v1.Accounts.SetGroupChannels:input_type -> raftogram.v1.SetGroupChannelsRequest
+	66,  // 73: raftogram.v1.Accounts.ProvisionUser:input_type -> raftogram.v1.ProvisionUserRequest
+	68,  // 74: raftogram.v1.Accounts.DeprovisionUser:input_type -> raftogram.v1.DeprovisionUserRequest
+	70,  // 75: raftogram.v1.Accounts.ListProvisionedUsers:input_type -> raftogram.v1.ListProvisionedUsersRequest
+	73,  // 76: raftogram.v1.Accounts.ProvisionGroup:input_type -> raftogram.v1.ProvisionGroupRequest
+	75,  // 77: raftogram.v1.Accounts.ListProvisionedGroups:input_type -> raftogram.v1.ListProvisionedGroupsRequest
+	77,  // 78: raftogram.v1.Accounts.GetProvisioningStatus:input_type -> raftogram.v1.GetProvisioningStatusRequest
+	80,  // 79: raftogram.v1.Accounts.GetActivity:input_type -> raftogram.v1.GetActivityRequest
+	83,  // 80: raftogram.v1.Accounts.SetOrganization:input_type -> raftogram.v1.SetOrganizationRequest
+	87,  // 81: raftogram.v1.Accounts.SetLinks:input_type -> raftogram.v1.SetLinksRequest
+	90,  // 82: raftogram.v1.Accounts.SetRetentionPolicy:input_type -> raftogram.v1.SetRetentionPolicyRequest
+	91,  // 83: raftogram.v1.Accounts.GetRetentionPolicy:input_type -> raftogram.v1.GetRetentionPolicyRequest
+	90,  // 84: raftogram.v1.Accounts.PreviewRetentionPolicy:input_type -> raftogram.v1.SetRetentionPolicyRequest
+	95,  // 85: raftogram.v1.Accounts.SetHold:input_type -> raftogram.v1.SetHoldRequest
+	97,  // 86: raftogram.v1.Accounts.ReleaseHold:input_type -> raftogram.v1.ReleaseHoldRequest
+	99,  // 87: raftogram.v1.Accounts.ListHolds:input_type -> raftogram.v1.ListHoldsRequest
+	101, // 88: raftogram.v1.Accounts.GetHold:input_type -> raftogram.v1.GetHoldRequest
+	84,  // 89: raftogram.v1.Accounts.GetOrganization:input_type -> raftogram.v1.GetOrganizationRequest
+	103, // 90: raftogram.v1.Accounts.GetLogo:input_type -> raftogram.v1.GetLogoRequest
+	105, // 91: raftogram.v1.Accounts.ListAdminEvents:input_type -> raftogram.v1.ListAdminEventsRequest
+	108, // 92: raftogram.v1.Accounts.RenewSession:input_type -> raftogram.v1.RenewSessionRequest
+	109, // 93: raftogram.v1.Accounts.RequestPasswordReset:input_type -> raftogram.v1.RequestPasswordResetRequest
+	111, // 94: raftogram.v1.Accounts.SetEmail:input_type -> raftogram.v1.SetEmailRequest
+	113, // 95: raftogram.v1.Accounts.ConfirmEmail:input_type -> raftogram.v1.ConfirmEmailRequest
+	114, // 96: raftogram.v1.Accounts.TestMail:input_type -> raftogram.v1.TestMailRequest
+	116, // 97: raftogram.v1.Accounts.GetMailStatus:input_type -> raftogram.v1.GetMailStatusRequest
+	122, // 98: raftogram.v1.Accounts.SetNotifications:input_type -> raftogram.v1.SetNotificationsRequest
+	123, // 99: raftogram.v1.Accounts.GetNotifications:input_type -> raftogram.v1.GetNotificationsRequest
+	125, // 100: raftogram.v1.Accounts.StopMail:input_type -> raftogram.v1.StopMailRequest
+	127, // 101: raftogram.v1.Accounts.BeginTotp:input_type -> raftogram.v1.BeginTotpRequest
+	129, // 102: raftogram.v1.Accounts.ConfirmTotp:input_type -> raftogram.v1.ConfirmTotpRequest
+	131, // 103: raftogram.v1.Accounts.RemoveTotp:input_type -> raftogram.v1.RemoveTotpRequest
+	8,   // 104: raftogram.v1.Accounts.ConfirmLogin:input_type -> raftogram.v1.ConfirmLoginRequest
+	7,   // 105: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
+	7,   // 106: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
+	11,  // 107: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
+	4,   // 108: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
+	4,   // 109: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
+	15,  // 110: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
+	17,  // 111: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
+	19,  // 112: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
+	21,  // 113: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
+	4,   // 114: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
+	4,   // 115: raftogram.v1.Accounts.SetEndUser:output_type -> raftogram.v1.UserResponse
+	4,   // 116: raftogram.v1.Accounts.GetEndUser:output_type -> raftogram.v1.UserResponse
+	4,   // 117: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
+	27,  // 118: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
+	29,  // 119: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
+	32,  // 120: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
+	34,  // 121: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
+	36,  // 122: raftogram.v1.Accounts.AdoptToken:output_type -> raftogram.v1.AdoptTokenResponse
+	38,  // 123: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
+	40,  // 124: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
+	4,   // 125: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
+	4,   // 126: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
+	44,  // 127: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
+	4,   // 128: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
+	4,   // 129: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
+	48,  // 130: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
+	50,  // 131: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
+	52,  // 132: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
+	56,  // 133: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
+	4,   // 134: raftogram.v1.Accounts.SetGuest:output_type -> raftogram.v1.UserResponse
+	59,  // 135: raftogram.v1.Accounts.SetGroup:output_type -> raftogram.v1.GroupResponse
+	59,  // 136: raftogram.v1.Accounts.DeleteGroup:output_type -> raftogram.v1.GroupResponse
+	63,  // 137: raftogram.v1.Accounts.ListGroups:output_type -> raftogram.v1.ListGroupsResponse
+	59,  // 138: raftogram.v1.Accounts.SetGroupChannels:output_type -> raftogram.v1.GroupResponse
+	67,  // 139: raftogram.v1.Accounts.ProvisionUser:output_type -> raftogram.v1.ProvisionUserResponse
+	69,  // 140: raftogram.v1.Accounts.DeprovisionUser:output_type -> raftogram.v1.DeprovisionUserResponse
+	71,  // 141: raftogram.v1.Accounts.ListProvisionedUsers:output_type -> raftogram.v1.ListProvisionedUsersResponse
+	74,  // 142: raftogram.v1.Accounts.ProvisionGroup:output_type -> raftogram.v1.ProvisionGroupResponse
+	76,  // 143: raftogram.v1.Accounts.ListProvisionedGroups:output_type -> raftogram.v1.ListProvisionedGroupsResponse
+	79,  // 144: raftogram.v1.Accounts.GetProvisioningStatus:output_type -> raftogram.v1.GetProvisioningStatusResponse
+	82,  // 145: raftogram.v1.Accounts.GetActivity:output_type -> raftogram.v1.GetActivityResponse
+	85,  // 146: raftogram.v1.Accounts.SetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	88,  // 147: raftogram.v1.Accounts.SetLinks:output_type -> raftogram.v1.SetLinksResponse
+	92,  // 148: raftogram.v1.Accounts.SetRetentionPolicy:output_type -> raftogram.v1.RetentionPolicyResponse
+	92,  // 149: raftogram.v1.Accounts.GetRetentionPolicy:output_type -> raftogram.v1.RetentionPolicyResponse
+	93,  // 150: raftogram.v1.Accounts.PreviewRetentionPolicy:output_type -> raftogram.v1.PreviewRetentionPolicyResponse
+	96,  // 151: raftogram.v1.Accounts.SetHold:output_type -> raftogram.v1.SetHoldResponse
+	98,  // 152: raftogram.v1.Accounts.ReleaseHold:output_type -> raftogram.v1.ReleaseHoldResponse
+	100, // 153: raftogram.v1.Accounts.ListHolds:output_type -> raftogram.v1.ListHoldsResponse
+	102, // 154: raftogram.v1.Accounts.GetHold:output_type -> raftogram.v1.GetHoldResponse
+	85,  // 155: raftogram.v1.Accounts.GetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	104, // 156: raftogram.v1.Accounts.GetLogo:output_type -> raftogram.v1.GetLogoResponse
+	107, // 157: raftogram.v1.Accounts.ListAdminEvents:output_type -> raftogram.v1.ListAdminEventsResponse
+	7,   // 158: raftogram.v1.Accounts.RenewSession:output_type -> raftogram.v1.LoginResponse
+	110, // 159: raftogram.v1.Accounts.RequestPasswordReset:output_type -> raftogram.v1.RequestPasswordResetResponse
+	112, // 160: raftogram.v1.Accounts.SetEmail:output_type -> raftogram.v1.SetEmailResponse
+	4,   // 161: raftogram.v1.Accounts.ConfirmEmail:output_type -> raftogram.v1.UserResponse
+	115, // 162: raftogram.v1.Accounts.TestMail:output_type -> raftogram.v1.TestMailResponse
+	119, // 163: raftogram.v1.Accounts.GetMailStatus:output_type -> raftogram.v1.GetMailStatusResponse
+	124, // 164: raftogram.v1.Accounts.SetNotifications:output_type -> raftogram.v1.NotificationsResponse
+	124, // 165: raftogram.v1.Accounts.GetNotifications:output_type -> raftogram.v1.NotificationsResponse
+	126, // 166: raftogram.v1.Accounts.StopMail:output_type -> raftogram.v1.StopMailResponse
+	128, // 167: raftogram.v1.Accounts.BeginTotp:output_type -> raftogram.v1.BeginTotpResponse
+	130, // 168: raftogram.v1.Accounts.ConfirmTotp:output_type -> raftogram.v1.ConfirmTotpResponse
+	132, // 169: raftogram.v1.Accounts.RemoveTotp:output_type -> raftogram.v1.RemoveTotpResponse
+	9,   // 170: raftogram.v1.Accounts.ConfirmLogin:output_type -> raftogram.v1.ConfirmLoginResponse
+	105, // [105:171] is the sub-list for method output_type
+	39,  // [39:105] is the sub-list for method input_type
+	39,  // [39:39] is the sub-list for extension type_name
+	39,  // [39:39] is the sub-list for extension extendee
+	0,   // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_accounts_proto_init() }
@@ -8612,14 +8827,16 @@ func file_raftogram_v1_accounts_proto_init() {
 		(*User_IsProvisioned)(nil),
 		(*User_LastActiveUnixMs)(nil),
 		(*User_NeedsSignOn)(nil),
+		(*User_IsEndUser)(nil),
+		(*User_Subject)(nil),
 	}
-	file_raftogram_v1_accounts_proto_msgTypes[25].OneofWrappers = []any{
+	file_raftogram_v1_accounts_proto_msgTypes[27].OneofWrappers = []any{
 		(*CreateTokenResponse_SlackApiUrl)(nil),
 	}
-	file_raftogram_v1_accounts_proto_msgTypes[36].OneofWrappers = []any{
+	file_raftogram_v1_accounts_proto_msgTypes[38].OneofWrappers = []any{
 		(*GetLoginOptionsResponse_LimitsPasswords)(nil),
 	}
-	file_raftogram_v1_accounts_proto_msgTypes[102].OneofWrappers = []any{
+	file_raftogram_v1_accounts_proto_msgTypes[104].OneofWrappers = []any{
 		(*AdminEvent_Detail)(nil),
 	}
 	type x struct{}
@@ -8628,7 +8845,7 @@ func file_raftogram_v1_accounts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_accounts_proto_rawDesc), len(file_raftogram_v1_accounts_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   129,
+			NumMessages:   133,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

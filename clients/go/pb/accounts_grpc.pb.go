@@ -32,6 +32,8 @@ const (
 	Accounts_ListUsers_FullMethodName              = "/raftogram.v1.Accounts/ListUsers"
 	Accounts_CreateInvite_FullMethodName           = "/raftogram.v1.Accounts/CreateInvite"
 	Accounts_CreateBot_FullMethodName              = "/raftogram.v1.Accounts/CreateBot"
+	Accounts_SetEndUser_FullMethodName             = "/raftogram.v1.Accounts/SetEndUser"
+	Accounts_GetEndUser_FullMethodName             = "/raftogram.v1.Accounts/GetEndUser"
 	Accounts_SetRoles_FullMethodName               = "/raftogram.v1.Accounts/SetRoles"
 	Accounts_SetDisabled_FullMethodName            = "/raftogram.v1.Accounts/SetDisabled"
 	Accounts_CreateToken_FullMethodName            = "/raftogram.v1.Accounts/CreateToken"
@@ -121,6 +123,11 @@ type AccountsClient interface {
 	CreateInvite(ctx context.Context, in *CreateInviteRequest, opts ...grpc.CallOption) (*CreateInviteResponse, error)
 	// Creates a bot. A bot has no password, and uses API tokens.
 	CreateBot(ctx context.Context, in *CreateBotRequest, opts ...grpc.CallOption) (*UserResponse, error)
+	// Creates or updates the end user who logs in with the application's JWTs for a subject. Fails with USER_EXISTS if
+	// the subject is an account's id, or is itself a member of a private channel.
+	SetEndUser(ctx context.Context, in *SetEndUserRequest, opts ...grpc.CallOption) (*UserResponse, error)
+	// Finds the end user of a JWT subject, or fails with USER_NOT_FOUND.
+	GetEndUser(ctx context.Context, in *GetEndUserRequest, opts ...grpc.CallOption) (*UserResponse, error)
 	// Replaces an account's roles. Fails with LAST_ADMIN if no enabled admin would be left.
 	SetRoles(ctx context.Context, in *SetRolesRequest, opts ...grpc.CallOption) (*UserResponse, error)
 	// Disables or enables a user. It also works for the subject of a JWT, a certificate or the users file. Fails with
@@ -386,6 +393,26 @@ func (c *accountsClient) CreateBot(ctx context.Context, in *CreateBotRequest, op
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(UserResponse)
 	err := c.cc.Invoke(ctx, Accounts_CreateBot_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountsClient) SetEndUser(ctx context.Context, in *SetEndUserRequest, opts ...grpc.CallOption) (*UserResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UserResponse)
+	err := c.cc.Invoke(ctx, Accounts_SetEndUser_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountsClient) GetEndUser(ctx context.Context, in *GetEndUserRequest, opts ...grpc.CallOption) (*UserResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UserResponse)
+	err := c.cc.Invoke(ctx, Accounts_GetEndUser_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -965,6 +992,11 @@ type AccountsServer interface {
 	CreateInvite(context.Context, *CreateInviteRequest) (*CreateInviteResponse, error)
 	// Creates a bot. A bot has no password, and uses API tokens.
 	CreateBot(context.Context, *CreateBotRequest) (*UserResponse, error)
+	// Creates or updates the end user who logs in with the application's JWTs for a subject. Fails with USER_EXISTS if
+	// the subject is an account's id, or is itself a member of a private channel.
+	SetEndUser(context.Context, *SetEndUserRequest) (*UserResponse, error)
+	// Finds the end user of a JWT subject, or fails with USER_NOT_FOUND.
+	GetEndUser(context.Context, *GetEndUserRequest) (*UserResponse, error)
 	// Replaces an account's roles. Fails with LAST_ADMIN if no enabled admin would be left.
 	SetRoles(context.Context, *SetRolesRequest) (*UserResponse, error)
 	// Disables or enables a user. It also works for the subject of a JWT, a certificate or the users file. Fails with
@@ -1165,6 +1197,12 @@ func (UnimplementedAccountsServer) CreateInvite(context.Context, *CreateInviteRe
 }
 func (UnimplementedAccountsServer) CreateBot(context.Context, *CreateBotRequest) (*UserResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CreateBot not implemented")
+}
+func (UnimplementedAccountsServer) SetEndUser(context.Context, *SetEndUserRequest) (*UserResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetEndUser not implemented")
+}
+func (UnimplementedAccountsServer) GetEndUser(context.Context, *GetEndUserRequest) (*UserResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetEndUser not implemented")
 }
 func (UnimplementedAccountsServer) SetRoles(context.Context, *SetRolesRequest) (*UserResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetRoles not implemented")
@@ -1525,6 +1563,42 @@ func _Accounts_CreateBot_Handler(srv interface{}, ctx context.Context, dec func(
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(AccountsServer).CreateBot(ctx, req.(*CreateBotRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounts_SetEndUser_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetEndUserRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).SetEndUser(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_SetEndUser_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).SetEndUser(ctx, req.(*SetEndUserRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounts_GetEndUser_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetEndUserRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).GetEndUser(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_GetEndUser_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).GetEndUser(ctx, req.(*GetEndUserRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -2547,6 +2621,14 @@ var Accounts_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CreateBot",
 			Handler:    _Accounts_CreateBot_Handler,
+		},
+		{
+			MethodName: "SetEndUser",
+			Handler:    _Accounts_SetEndUser_Handler,
+		},
+		{
+			MethodName: "GetEndUser",
+			Handler:    _Accounts_GetEndUser_Handler,
 		},
 		{
 			MethodName: "SetRoles",

@@ -233,13 +233,16 @@ func (x *CreateIncomingHookResponse) GetUrl() string {
 }
 
 type CreateOutgoingHookRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Url           string                 `protobuf:"bytes,3,opt,name=url,proto3" json:"url,omitempty"`
-	Format        HookFormat             `protobuf:"varint,4,opt,name=format,proto3,enum=raftogram.v1.HookFormat" json:"format,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Url       string                 `protobuf:"bytes,3,opt,name=url,proto3" json:"url,omitempty"`
+	Format    HookFormat             `protobuf:"varint,4,opt,name=format,proto3,enum=raftogram.v1.HookFormat" json:"format,omitempty"`
+	// In place of channel_id: every channel that the caller owns or that has an end user. It needs `conversations:
+	// [access]`, and the format JSON.
+	AllConversations bool `protobuf:"varint,5,opt,name=all_conversations,json=allConversations,proto3" json:"all_conversations,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *CreateOutgoingHookRequest) Reset() {
@@ -300,6 +303,13 @@ func (x *CreateOutgoingHookRequest) GetFormat() HookFormat {
 	return HookFormat_JSON
 }
 
+func (x *CreateOutgoingHookRequest) GetAllConversations() bool {
+	if x != nil {
+		return x.AllConversations
+	}
+	return false
+}
+
 type CreateOutgoingHookResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	HookId        string                 `protobuf:"bytes,1,opt,name=hook_id,json=hookId,proto3" json:"hook_id,omitempty"`
@@ -358,9 +368,10 @@ type ListHooksRequest struct {
 	AfterHookId string                 `protobuf:"bytes,2,opt,name=after_hook_id,json=afterHookId,proto3" json:"after_hook_id,omitempty"`
 	Limit       uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"` // 0 means 100; at most 1000
 	// Only the hooks of this person. Without a channel_id: in all channels, which needs `users` for another's.
-	CreatorId     string `protobuf:"bytes,4,opt,name=creator_id,json=creatorId,proto3" json:"creator_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CreatorId        string `protobuf:"bytes,4,opt,name=creator_id,json=creatorId,proto3" json:"creator_id,omitempty"`
+	AllConversations bool   `protobuf:"varint,5,opt,name=all_conversations,json=allConversations,proto3" json:"all_conversations,omitempty"` // only the hooks for all conversations; without `users`, only the caller's
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ListHooksRequest) Reset() {
@@ -421,6 +432,13 @@ func (x *ListHooksRequest) GetCreatorId() string {
 	return ""
 }
 
+func (x *ListHooksRequest) GetAllConversations() bool {
+	if x != nil {
+		return x.AllConversations
+	}
+	return false
+}
+
 type Hook struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	HookId            string                 `protobuf:"bytes,1,opt,name=hook_id,json=hookId,proto3" json:"hook_id,omitempty"`
@@ -433,8 +451,14 @@ type Hook struct {
 	CreatorId         string                 `protobuf:"bytes,8,opt,name=creator_id,json=creatorId,proto3" json:"creator_id,omitempty"`
 	IsPaused          bool                   `protobuf:"varint,9,opt,name=is_paused,json=isPaused,proto3" json:"is_paused,omitempty"`
 	ChannelId         string                 `protobuf:"bytes,10,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"` // empty for a private channel whose hooks the caller may not manage
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Set for a hook that delivers all conversations. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Scope:
+	//
+	//	*Hook_AllConversations
+	Scope         isHook_Scope `protobuf_oneof:"scope"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Hook) Reset() {
@@ -536,6 +560,32 @@ func (x *Hook) GetChannelId() string {
 	}
 	return ""
 }
+
+func (x *Hook) GetScope() isHook_Scope {
+	if x != nil {
+		return x.Scope
+	}
+	return nil
+}
+
+func (x *Hook) GetAllConversations() bool {
+	if x != nil {
+		if x, ok := x.Scope.(*Hook_AllConversations); ok {
+			return x.AllConversations
+		}
+	}
+	return false
+}
+
+type isHook_Scope interface {
+	isHook_Scope()
+}
+
+type Hook_AllConversations struct {
+	AllConversations bool `protobuf:"varint,11,opt,name=all_conversations,json=allConversations,proto3,oneof"`
+}
+
+func (*Hook_AllConversations) isHook_Scope() {}
 
 type ListHooksResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -897,23 +947,25 @@ const file_raftogram_v1_hooks_proto_rawDesc = "" +
 	"\x1aCreateIncomingHookResponse\x12\x17\n" +
 	"\ahook_id\x18\x01 \x01(\tR\x06hookId\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x10\n" +
-	"\x03url\x18\x03 \x01(\tR\x03url\"\x92\x01\n" +
+	"\x03url\x18\x03 \x01(\tR\x03url\"\xbf\x01\n" +
 	"\x19CreateOutgoingHookRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
 	"\x03url\x18\x03 \x01(\tR\x03url\x120\n" +
-	"\x06format\x18\x04 \x01(\x0e2\x18.raftogram.v1.HookFormatR\x06format\"M\n" +
+	"\x06format\x18\x04 \x01(\x0e2\x18.raftogram.v1.HookFormatR\x06format\x12+\n" +
+	"\x11all_conversations\x18\x05 \x01(\bR\x10allConversations\"M\n" +
 	"\x1aCreateOutgoingHookResponse\x12\x17\n" +
 	"\ahook_id\x18\x01 \x01(\tR\x06hookId\x12\x16\n" +
-	"\x06secret\x18\x02 \x01(\tR\x06secret\"\x8a\x01\n" +
+	"\x06secret\x18\x02 \x01(\tR\x06secret\"\xb7\x01\n" +
 	"\x10ListHooksRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\"\n" +
 	"\rafter_hook_id\x18\x02 \x01(\tR\vafterHookId\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x1d\n" +
 	"\n" +
-	"creator_id\x18\x04 \x01(\tR\tcreatorId\"\xc1\x02\n" +
+	"creator_id\x18\x04 \x01(\tR\tcreatorId\x12+\n" +
+	"\x11all_conversations\x18\x05 \x01(\bR\x10allConversations\"\xf9\x02\n" +
 	"\x04Hook\x12\x17\n" +
 	"\ahook_id\x18\x01 \x01(\tR\x06hookId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1f\n" +
@@ -929,7 +981,9 @@ const file_raftogram_v1_hooks_proto_rawDesc = "" +
 	"\tis_paused\x18\t \x01(\bR\bisPaused\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\n" +
-	" \x01(\tR\tchannelId\"X\n" +
+	" \x01(\tR\tchannelId\x12-\n" +
+	"\x11all_conversations\x18\v \x01(\bH\x00R\x10allConversationsB\a\n" +
+	"\x05scope\"X\n" +
 	"\x11ListHooksResponse\x12(\n" +
 	"\x05hooks\x18\x01 \x03(\v2\x12.raftogram.v1.HookR\x05hooks\x12\x19\n" +
 	"\bhas_more\x18\x02 \x01(\bR\ahasMore\",\n" +
@@ -1030,6 +1084,9 @@ func init() { file_raftogram_v1_hooks_proto_init() }
 func file_raftogram_v1_hooks_proto_init() {
 	if File_raftogram_v1_hooks_proto != nil {
 		return
+	}
+	file_raftogram_v1_hooks_proto_msgTypes[5].OneofWrappers = []any{
+		(*Hook_AllConversations)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -177,7 +177,7 @@ func (x Button_Style) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Button_Style.Descriptor instead.
 func (Button_Style) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{14, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{17, 0}
 }
 
 type ListChannelsRequest_Kind int32
@@ -226,7 +226,7 @@ func (x ListChannelsRequest_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ListChannelsRequest_Kind.Descriptor instead.
 func (ListChannelsRequest_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44, 0}
 }
 
 type ChannelPolicy_Rule int32
@@ -272,7 +272,7 @@ func (x ChannelPolicy_Rule) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ChannelPolicy_Rule.Descriptor instead.
 func (ChannelPolicy_Rule) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47, 0}
 }
 
 type SetChannelSettingsRequest_Notify int32
@@ -321,7 +321,7 @@ func (x SetChannelSettingsRequest_Notify) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SetChannelSettingsRequest_Notify.Descriptor instead.
 func (SetChannelSettingsRequest_Notify) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{90, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{98, 0}
 }
 
 // Why a message is in the inbox. The first reason that applies counts.
@@ -374,7 +374,7 @@ func (x InboxItem_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use InboxItem_Reason.Descriptor instead.
 func (InboxItem_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{105, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{113, 0}
 }
 
 type CreateChannelRequest struct {
@@ -522,6 +522,9 @@ type SendMessageRequest struct {
 	// Of an author's own EDIT: destroys the earlier texts. The original gets this edit's content, and earlier edits lose
 	// theirs. A legal hold keeps them for exports.
 	ErasesEarlier bool `protobuf:"varint,17,opt,name=erases_earlier,json=erasesEarlier,proto3" json:"erases_earlier,omitempty"`
+	// Of a MESSAGE or EDIT: the application's own data, with at most 32 entries and 4 KiB. An EDIT without it keeps the
+	// earlier one.
+	Metadata      map[string]string `protobuf:"bytes,18,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -673,6 +676,13 @@ func (x *SendMessageRequest) GetErasesEarlier() bool {
 		return x.ErasesEarlier
 	}
 	return false
+}
+
+func (x *SendMessageRequest) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
 }
 
 // Whom a message mentions.
@@ -1168,6 +1178,8 @@ type SubscribeRequest struct {
 	AfterSequence uint64                 `protobuf:"varint,2,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"` // the last one that the client has; 0: from the oldest
 	LiveOnly      bool                   `protobuf:"varint,3,opt,name=live_only,json=liveOnly,proto3" json:"live_only,omitempty"`                // begin at the channel's end instead of after_sequence
 	ClusterId     string                 `protobuf:"bytes,4,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`              // of the cursor, if known; another cluster then fails with CLUSTER_CHANGED
+	Presence      bool                   `protobuf:"varint,5,opt,name=presence,proto3" json:"presence,omitempty"`                                // also receive `presence`, `signals` and `reads`
+	UserId        string                 `protobuf:"bytes,6,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`                       // with presence: the name under which others see the subscriber; empty: the caller
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1230,9 +1242,27 @@ func (x *SubscribeRequest) GetClusterId() string {
 	return ""
 }
 
+func (x *SubscribeRequest) GetPresence() bool {
+	if x != nil {
+		return x.Presence
+	}
+	return false
+}
+
+func (x *SubscribeRequest) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+// Only a subscription with `presence` gets chunks without messages. JSON leaves out the other fields if they are empty.
 type SubscribeChunk struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Messages      []*StoredMessage       `protobuf:"bytes,1,rep,name=messages,proto3" json:"messages,omitempty"`
+	Presence      *PresenceChange        `protobuf:"bytes,2,opt,name=presence,proto3" json:"presence,omitempty"`
+	Signals       []*Signal              `protobuf:"bytes,3,rep,name=signals,proto3" json:"signals,omitempty"`
+	Reads         []*ReadMark            `protobuf:"bytes,4,rep,name=reads,proto3" json:"reads,omitempty"` // marks that have moved, in a channel with shares_reads
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1272,6 +1302,201 @@ func (x *SubscribeChunk) GetMessages() []*StoredMessage {
 		return x.Messages
 	}
 	return nil
+}
+
+func (x *SubscribeChunk) GetPresence() *PresenceChange {
+	if x != nil {
+		return x.Presence
+	}
+	return nil
+}
+
+func (x *SubscribeChunk) GetSignals() []*Signal {
+	if x != nil {
+		return x.Signals
+	}
+	return nil
+}
+
+func (x *SubscribeChunk) GetReads() []*ReadMark {
+	if x != nil {
+		return x.Reads
+	}
+	return nil
+}
+
+// The first one of a subscription has everybody who is present in `joined`.
+type PresenceChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Joined        []string               `protobuf:"bytes,1,rep,name=joined,proto3" json:"joined,omitempty"`
+	Left          []string               `protobuf:"bytes,2,rep,name=left,proto3" json:"left,omitempty"`
+	Count         uint32                 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"` // of the distinct users who are present now
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PresenceChange) Reset() {
+	*x = PresenceChange{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PresenceChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PresenceChange) ProtoMessage() {}
+
+func (x *PresenceChange) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PresenceChange.ProtoReflect.Descriptor instead.
+func (*PresenceChange) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *PresenceChange) GetJoined() []string {
+	if x != nil {
+		return x.Joined
+	}
+	return nil
+}
+
+func (x *PresenceChange) GetLeft() []string {
+	if x != nil {
+		return x.Left
+	}
+	return nil
+}
+
+func (x *PresenceChange) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+// What SendSignal has sent.
+type Signal struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	Data          []byte                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Signal) Reset() {
+	*x = Signal{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Signal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Signal) ProtoMessage() {}
+
+func (x *Signal) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Signal.ProtoReflect.Descriptor instead.
+func (*Signal) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Signal) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *Signal) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Signal) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+type ReadMark struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Sequence      uint64                 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"` // the last one that they have read
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadMark) Reset() {
+	*x = ReadMark{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadMark) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadMark) ProtoMessage() {}
+
+func (x *ReadMark) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadMark.ProtoReflect.Descriptor instead.
+func (*ReadMark) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ReadMark) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *ReadMark) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
 }
 
 type StoredMessage struct {
@@ -1359,14 +1584,16 @@ type StoredMessage struct {
 	// Types that are valid to be assigned to Revision:
 	//
 	//	*StoredMessage_IsRewritten
-	Revision      isStoredMessage_Revision `protobuf_oneof:"revision"`
+	Revision isStoredMessage_Revision `protobuf_oneof:"revision"`
+	// Of a MESSAGE or EDIT. That of the latest edit that has any counts. JSON leaves the field out if it is empty.
+	Metadata      map[string]string `protobuf:"bytes,24,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StoredMessage) Reset() {
 	*x = StoredMessage{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[13]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1378,7 +1605,7 @@ func (x *StoredMessage) String() string {
 func (*StoredMessage) ProtoMessage() {}
 
 func (x *StoredMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[13]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1391,7 +1618,7 @@ func (x *StoredMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredMessage.ProtoReflect.Descriptor instead.
 func (*StoredMessage) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{13}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *StoredMessage) GetSequence() uint64 {
@@ -1665,6 +1892,13 @@ func (x *StoredMessage) GetIsRewritten() bool {
 	return false
 }
 
+func (x *StoredMessage) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
 type isStoredMessage_Source interface {
 	isStoredMessage_Source()
 }
@@ -1803,7 +2037,7 @@ type Button struct {
 
 func (x *Button) Reset() {
 	*x = Button{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[14]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1815,7 +2049,7 @@ func (x *Button) String() string {
 func (*Button) ProtoMessage() {}
 
 func (x *Button) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[14]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1828,7 +2062,7 @@ func (x *Button) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Button.ProtoReflect.Descriptor instead.
 func (*Button) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{14}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Button) GetActionId() string {
@@ -1892,7 +2126,7 @@ type Interaction struct {
 
 func (x *Interaction) Reset() {
 	*x = Interaction{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[15]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1904,7 +2138,7 @@ func (x *Interaction) String() string {
 func (*Interaction) ProtoMessage() {}
 
 func (x *Interaction) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[15]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1917,7 +2151,7 @@ func (x *Interaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Interaction.ProtoReflect.Descriptor instead.
 func (*Interaction) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{15}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Interaction) GetCommand() string {
@@ -2052,7 +2286,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[16]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2064,7 +2298,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[16]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2077,7 +2311,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{16}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Command) GetName() string {
@@ -2119,7 +2353,7 @@ type SetCommandsRequest struct {
 
 func (x *SetCommandsRequest) Reset() {
 	*x = SetCommandsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2131,7 +2365,7 @@ func (x *SetCommandsRequest) String() string {
 func (*SetCommandsRequest) ProtoMessage() {}
 
 func (x *SetCommandsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2144,7 +2378,7 @@ func (x *SetCommandsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCommandsRequest.ProtoReflect.Descriptor instead.
 func (*SetCommandsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{17}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetCommandsRequest) GetBotId() string {
@@ -2176,7 +2410,7 @@ type SetCommandsResponse struct {
 
 func (x *SetCommandsResponse) Reset() {
 	*x = SetCommandsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2188,7 +2422,7 @@ func (x *SetCommandsResponse) String() string {
 func (*SetCommandsResponse) ProtoMessage() {}
 
 func (x *SetCommandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2201,7 +2435,7 @@ func (x *SetCommandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCommandsResponse.ProtoReflect.Descriptor instead.
 func (*SetCommandsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{18}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{21}
 }
 
 type ListCommandsRequest struct {
@@ -2213,7 +2447,7 @@ type ListCommandsRequest struct {
 
 func (x *ListCommandsRequest) Reset() {
 	*x = ListCommandsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2225,7 +2459,7 @@ func (x *ListCommandsRequest) String() string {
 func (*ListCommandsRequest) ProtoMessage() {}
 
 func (x *ListCommandsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2238,7 +2472,7 @@ func (x *ListCommandsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommandsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommandsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{19}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListCommandsRequest) GetWithApps() bool {
@@ -2257,7 +2491,7 @@ type AppList struct {
 
 func (x *AppList) Reset() {
 	*x = AppList{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2269,7 +2503,7 @@ func (x *AppList) String() string {
 func (*AppList) ProtoMessage() {}
 
 func (x *AppList) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2282,7 +2516,7 @@ func (x *AppList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppList.ProtoReflect.Descriptor instead.
 func (*AppList) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{20}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AppList) GetBotIds() []string {
@@ -2305,7 +2539,7 @@ type ListCommandsResponse struct {
 
 func (x *ListCommandsResponse) Reset() {
 	*x = ListCommandsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2317,7 +2551,7 @@ func (x *ListCommandsResponse) String() string {
 func (*ListCommandsResponse) ProtoMessage() {}
 
 func (x *ListCommandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2330,7 +2564,7 @@ func (x *ListCommandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommandsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommandsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{21}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListCommandsResponse) GetCommands() []*Command {
@@ -2379,7 +2613,7 @@ type RunCommandRequest struct {
 
 func (x *RunCommandRequest) Reset() {
 	*x = RunCommandRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2391,7 +2625,7 @@ func (x *RunCommandRequest) String() string {
 func (*RunCommandRequest) ProtoMessage() {}
 
 func (x *RunCommandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2404,7 +2638,7 @@ func (x *RunCommandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunCommandRequest.ProtoReflect.Descriptor instead.
 func (*RunCommandRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{22}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RunCommandRequest) GetChannelId() string {
@@ -2454,7 +2688,7 @@ type PressButtonRequest struct {
 
 func (x *PressButtonRequest) Reset() {
 	*x = PressButtonRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2466,7 +2700,7 @@ func (x *PressButtonRequest) String() string {
 func (*PressButtonRequest) ProtoMessage() {}
 
 func (x *PressButtonRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2479,7 +2713,7 @@ func (x *PressButtonRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PressButtonRequest.ProtoReflect.Descriptor instead.
 func (*PressButtonRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{23}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PressButtonRequest) GetChannelId() string {
@@ -2521,7 +2755,7 @@ type InteractionResponse struct {
 
 func (x *InteractionResponse) Reset() {
 	*x = InteractionResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2533,7 +2767,7 @@ func (x *InteractionResponse) String() string {
 func (*InteractionResponse) ProtoMessage() {}
 
 func (x *InteractionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2546,7 +2780,7 @@ func (x *InteractionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InteractionResponse.ProtoReflect.Descriptor instead.
 func (*InteractionResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{24}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *InteractionResponse) GetChannelId() string {
@@ -2574,7 +2808,7 @@ type GetInteractionRequest struct {
 
 func (x *GetInteractionRequest) Reset() {
 	*x = GetInteractionRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2586,7 +2820,7 @@ func (x *GetInteractionRequest) String() string {
 func (*GetInteractionRequest) ProtoMessage() {}
 
 func (x *GetInteractionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2599,7 +2833,7 @@ func (x *GetInteractionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetInteractionRequest.ProtoReflect.Descriptor instead.
 func (*GetInteractionRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{25}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetInteractionRequest) GetChannelId() string {
@@ -2625,7 +2859,7 @@ type GetInteractionResponse struct {
 
 func (x *GetInteractionResponse) Reset() {
 	*x = GetInteractionResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2637,7 +2871,7 @@ func (x *GetInteractionResponse) String() string {
 func (*GetInteractionResponse) ProtoMessage() {}
 
 func (x *GetInteractionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2650,7 +2884,7 @@ func (x *GetInteractionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetInteractionResponse.ProtoReflect.Descriptor instead.
 func (*GetInteractionResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{26}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetInteractionResponse) GetIsAcknowledged() bool {
@@ -2673,7 +2907,7 @@ type File struct {
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2685,7 +2919,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2698,7 +2932,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{27}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *File) GetFileId() string {
@@ -2753,7 +2987,7 @@ type UploadFileRequest struct {
 
 func (x *UploadFileRequest) Reset() {
 	*x = UploadFileRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2765,7 +2999,7 @@ func (x *UploadFileRequest) String() string {
 func (*UploadFileRequest) ProtoMessage() {}
 
 func (x *UploadFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2778,7 +3012,7 @@ func (x *UploadFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadFileRequest.ProtoReflect.Descriptor instead.
 func (*UploadFileRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{28}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *UploadFileRequest) GetChannelId() string {
@@ -2833,7 +3067,7 @@ type DiscardUploadRequest struct {
 
 func (x *DiscardUploadRequest) Reset() {
 	*x = DiscardUploadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2845,7 +3079,7 @@ func (x *DiscardUploadRequest) String() string {
 func (*DiscardUploadRequest) ProtoMessage() {}
 
 func (x *DiscardUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2858,7 +3092,7 @@ func (x *DiscardUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardUploadRequest.ProtoReflect.Descriptor instead.
 func (*DiscardUploadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{29}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DiscardUploadRequest) GetChannelId() string {
@@ -2883,7 +3117,7 @@ type DiscardUploadResponse struct {
 
 func (x *DiscardUploadResponse) Reset() {
 	*x = DiscardUploadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2895,7 +3129,7 @@ func (x *DiscardUploadResponse) String() string {
 func (*DiscardUploadResponse) ProtoMessage() {}
 
 func (x *DiscardUploadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2908,7 +3142,7 @@ func (x *DiscardUploadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardUploadResponse.ProtoReflect.Descriptor instead.
 func (*DiscardUploadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{30}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{33}
 }
 
 type ListFileUsageRequest struct {
@@ -2920,7 +3154,7 @@ type ListFileUsageRequest struct {
 
 func (x *ListFileUsageRequest) Reset() {
 	*x = ListFileUsageRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2932,7 +3166,7 @@ func (x *ListFileUsageRequest) String() string {
 func (*ListFileUsageRequest) ProtoMessage() {}
 
 func (x *ListFileUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2945,7 +3179,7 @@ func (x *ListFileUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFileUsageRequest.ProtoReflect.Descriptor instead.
 func (*ListFileUsageRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListFileUsageRequest) GetLimit() uint32 {
@@ -2966,7 +3200,7 @@ type FileUsage struct {
 
 func (x *FileUsage) Reset() {
 	*x = FileUsage{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2978,7 +3212,7 @@ func (x *FileUsage) String() string {
 func (*FileUsage) ProtoMessage() {}
 
 func (x *FileUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2991,7 +3225,7 @@ func (x *FileUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileUsage.ProtoReflect.Descriptor instead.
 func (*FileUsage) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{32}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *FileUsage) GetUserId() string {
@@ -3025,7 +3259,7 @@ type ListFileUsageResponse struct {
 
 func (x *ListFileUsageResponse) Reset() {
 	*x = ListFileUsageResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3037,7 +3271,7 @@ func (x *ListFileUsageResponse) String() string {
 func (*ListFileUsageResponse) ProtoMessage() {}
 
 func (x *ListFileUsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3050,7 +3284,7 @@ func (x *ListFileUsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFileUsageResponse.ProtoReflect.Descriptor instead.
 func (*ListFileUsageResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{33}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListFileUsageResponse) GetUsers() []*FileUsage {
@@ -3077,7 +3311,7 @@ type DeleteUserFilesRequest struct {
 
 func (x *DeleteUserFilesRequest) Reset() {
 	*x = DeleteUserFilesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3089,7 +3323,7 @@ func (x *DeleteUserFilesRequest) String() string {
 func (*DeleteUserFilesRequest) ProtoMessage() {}
 
 func (x *DeleteUserFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3102,7 +3336,7 @@ func (x *DeleteUserFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteUserFilesRequest.ProtoReflect.Descriptor instead.
 func (*DeleteUserFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{34}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DeleteUserFilesRequest) GetUserId() string {
@@ -3130,7 +3364,7 @@ type DeleteUserFilesResponse struct {
 
 func (x *DeleteUserFilesResponse) Reset() {
 	*x = DeleteUserFilesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3142,7 +3376,7 @@ func (x *DeleteUserFilesResponse) String() string {
 func (*DeleteUserFilesResponse) ProtoMessage() {}
 
 func (x *DeleteUserFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3155,7 +3389,7 @@ func (x *DeleteUserFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteUserFilesResponse.ProtoReflect.Descriptor instead.
 func (*DeleteUserFilesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{35}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DeleteUserFilesResponse) GetFileCount() uint64 {
@@ -3190,7 +3424,7 @@ type DownloadFileRequest struct {
 
 func (x *DownloadFileRequest) Reset() {
 	*x = DownloadFileRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3202,7 +3436,7 @@ func (x *DownloadFileRequest) String() string {
 func (*DownloadFileRequest) ProtoMessage() {}
 
 func (x *DownloadFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3215,7 +3449,7 @@ func (x *DownloadFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadFileRequest.ProtoReflect.Descriptor instead.
 func (*DownloadFileRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{36}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DownloadFileRequest) GetFileId() string {
@@ -3249,7 +3483,7 @@ type DownloadFileResponse struct {
 
 func (x *DownloadFileResponse) Reset() {
 	*x = DownloadFileResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3261,7 +3495,7 @@ func (x *DownloadFileResponse) String() string {
 func (*DownloadFileResponse) ProtoMessage() {}
 
 func (x *DownloadFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3274,7 +3508,7 @@ func (x *DownloadFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadFileResponse.ProtoReflect.Descriptor instead.
 func (*DownloadFileResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{37}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *DownloadFileResponse) GetFile() *File {
@@ -3314,7 +3548,7 @@ type SearchMessagesRequest struct {
 
 func (x *SearchMessagesRequest) Reset() {
 	*x = SearchMessagesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3326,7 +3560,7 @@ func (x *SearchMessagesRequest) String() string {
 func (*SearchMessagesRequest) ProtoMessage() {}
 
 func (x *SearchMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3339,7 +3573,7 @@ func (x *SearchMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMessagesRequest.ProtoReflect.Descriptor instead.
 func (*SearchMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{38}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SearchMessagesRequest) GetQuery() string {
@@ -3443,7 +3677,7 @@ type SearchHit struct {
 
 func (x *SearchHit) Reset() {
 	*x = SearchHit{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3455,7 +3689,7 @@ func (x *SearchHit) String() string {
 func (*SearchHit) ProtoMessage() {}
 
 func (x *SearchHit) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3468,7 +3702,7 @@ func (x *SearchHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchHit.ProtoReflect.Descriptor instead.
 func (*SearchHit) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{39}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SearchHit) GetChannelId() string {
@@ -3542,7 +3776,7 @@ type SearchMessagesResponse struct {
 
 func (x *SearchMessagesResponse) Reset() {
 	*x = SearchMessagesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3554,7 +3788,7 @@ func (x *SearchMessagesResponse) String() string {
 func (*SearchMessagesResponse) ProtoMessage() {}
 
 func (x *SearchMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3567,7 +3801,7 @@ func (x *SearchMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMessagesResponse.ProtoReflect.Descriptor instead.
 func (*SearchMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{40}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SearchMessagesResponse) GetHits() []*SearchHit {
@@ -3662,7 +3896,7 @@ type ListChannelsRequest struct {
 
 func (x *ListChannelsRequest) Reset() {
 	*x = ListChannelsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3674,7 +3908,7 @@ func (x *ListChannelsRequest) String() string {
 func (*ListChannelsRequest) ProtoMessage() {}
 
 func (x *ListChannelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3687,7 +3921,7 @@ func (x *ListChannelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelsRequest.ProtoReflect.Descriptor instead.
 func (*ListChannelsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ListChannelsRequest) GetAfterChannelId() string {
@@ -3770,7 +4004,7 @@ type ListChannelsResponse struct {
 
 func (x *ListChannelsResponse) Reset() {
 	*x = ListChannelsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3782,7 +4016,7 @@ func (x *ListChannelsResponse) String() string {
 func (*ListChannelsResponse) ProtoMessage() {}
 
 func (x *ListChannelsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3795,7 +4029,7 @@ func (x *ListChannelsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelsResponse.ProtoReflect.Descriptor instead.
 func (*ListChannelsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{42}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ListChannelsResponse) GetChannels() []*Channel {
@@ -3862,14 +4096,28 @@ type Channel struct {
 	// Only in a list or a watch with with_permissions: what the caller may do here now, or could reverse. From "read",
 	// "post", "reply", "mention_everyone", "curate" (topic and pins), "moderate", "add_members", "remove_members",
 	// "rename", "archive", "set_policy", "make_private", "trash" and "manage_hooks". More names may follow.
-	Permissions   []string `protobuf:"bytes,21,rep,name=permissions,proto3" json:"permissions,omitempty"`
+	Permissions []string `protobuf:"bytes,21,rep,name=permissions,proto3" json:"permissions,omitempty"`
+	// The application's own data. Guests and end users never get it. JSON leaves the field out if it is empty.
+	Metadata map[string]string `protobuf:"bytes,22,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Set if the members see each other's read marks. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Receipts:
+	//
+	//	*Channel_SharesReads
+	Receipts isChannel_Receipts `protobuf_oneof:"receipts"`
+	// Set if an end user is or was a member. Absent otherwise.
+	//
+	// Types that are valid to be assigned to EndUsers:
+	//
+	//	*Channel_HasEndUsers
+	EndUsers      isChannel_EndUsers `protobuf_oneof:"end_users"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Channel) Reset() {
 	*x = Channel{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3881,7 +4129,7 @@ func (x *Channel) String() string {
 func (*Channel) ProtoMessage() {}
 
 func (x *Channel) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3894,7 +4142,7 @@ func (x *Channel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Channel.ProtoReflect.Descriptor instead.
 func (*Channel) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{43}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Channel) GetChannelId() string {
@@ -4089,6 +4337,45 @@ func (x *Channel) GetPermissions() []string {
 	return nil
 }
 
+func (x *Channel) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+func (x *Channel) GetReceipts() isChannel_Receipts {
+	if x != nil {
+		return x.Receipts
+	}
+	return nil
+}
+
+func (x *Channel) GetSharesReads() bool {
+	if x != nil {
+		if x, ok := x.Receipts.(*Channel_SharesReads); ok {
+			return x.SharesReads
+		}
+	}
+	return false
+}
+
+func (x *Channel) GetEndUsers() isChannel_EndUsers {
+	if x != nil {
+		return x.EndUsers
+	}
+	return nil
+}
+
+func (x *Channel) GetHasEndUsers() bool {
+	if x != nil {
+		if x, ok := x.EndUsers.(*Channel_HasEndUsers); ok {
+			return x.HasEndUsers
+		}
+	}
+	return false
+}
+
 type isChannel_Activity interface {
 	isChannel_Activity()
 }
@@ -4139,6 +4426,26 @@ type Channel_FormerId struct {
 
 func (*Channel_FormerId) isChannel_Former() {}
 
+type isChannel_Receipts interface {
+	isChannel_Receipts()
+}
+
+type Channel_SharesReads struct {
+	SharesReads bool `protobuf:"varint,23,opt,name=shares_reads,json=sharesReads,proto3,oneof"`
+}
+
+func (*Channel_SharesReads) isChannel_Receipts() {}
+
+type isChannel_EndUsers interface {
+	isChannel_EndUsers()
+}
+
+type Channel_HasEndUsers struct {
+	HasEndUsers bool `protobuf:"varint,24,opt,name=has_end_users,json=hasEndUsers,proto3,oneof"`
+}
+
+func (*Channel_HasEndUsers) isChannel_EndUsers() {}
+
 // Who may do what in a channel. Reactions, and editing or deleting one's own messages, are always open.
 type ChannelPolicy struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
@@ -4153,7 +4460,7 @@ type ChannelPolicy struct {
 
 func (x *ChannelPolicy) Reset() {
 	*x = ChannelPolicy{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4165,7 +4472,7 @@ func (x *ChannelPolicy) String() string {
 func (*ChannelPolicy) ProtoMessage() {}
 
 func (x *ChannelPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4178,7 +4485,7 @@ func (x *ChannelPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelPolicy.ProtoReflect.Descriptor instead.
 func (*ChannelPolicy) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ChannelPolicy) GetPosting() ChannelPolicy_Rule {
@@ -4226,7 +4533,7 @@ type SetChannelPolicyRequest struct {
 
 func (x *SetChannelPolicyRequest) Reset() {
 	*x = SetChannelPolicyRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4238,7 +4545,7 @@ func (x *SetChannelPolicyRequest) String() string {
 func (*SetChannelPolicyRequest) ProtoMessage() {}
 
 func (x *SetChannelPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4251,7 +4558,7 @@ func (x *SetChannelPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelPolicyRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{45}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SetChannelPolicyRequest) GetChannelId() string {
@@ -4279,7 +4586,7 @@ type MakeChannelPrivateRequest struct {
 
 func (x *MakeChannelPrivateRequest) Reset() {
 	*x = MakeChannelPrivateRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4291,7 +4598,7 @@ func (x *MakeChannelPrivateRequest) String() string {
 func (*MakeChannelPrivateRequest) ProtoMessage() {}
 
 func (x *MakeChannelPrivateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4304,7 +4611,7 @@ func (x *MakeChannelPrivateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MakeChannelPrivateRequest.ProtoReflect.Descriptor instead.
 func (*MakeChannelPrivateRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{46}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MakeChannelPrivateRequest) GetChannelId() string {
@@ -4330,7 +4637,7 @@ type TrashChannelRequest struct {
 
 func (x *TrashChannelRequest) Reset() {
 	*x = TrashChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4342,7 +4649,7 @@ func (x *TrashChannelRequest) String() string {
 func (*TrashChannelRequest) ProtoMessage() {}
 
 func (x *TrashChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4355,7 +4662,7 @@ func (x *TrashChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashChannelRequest.ProtoReflect.Descriptor instead.
 func (*TrashChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *TrashChannelRequest) GetChannelId() string {
@@ -4373,7 +4680,7 @@ type TrashChannelResponse struct {
 
 func (x *TrashChannelResponse) Reset() {
 	*x = TrashChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4385,7 +4692,7 @@ func (x *TrashChannelResponse) String() string {
 func (*TrashChannelResponse) ProtoMessage() {}
 
 func (x *TrashChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4398,7 +4705,7 @@ func (x *TrashChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashChannelResponse.ProtoReflect.Descriptor instead.
 func (*TrashChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{48}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{51}
 }
 
 type RestoreChannelRequest struct {
@@ -4410,7 +4717,7 @@ type RestoreChannelRequest struct {
 
 func (x *RestoreChannelRequest) Reset() {
 	*x = RestoreChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4422,7 +4729,7 @@ func (x *RestoreChannelRequest) String() string {
 func (*RestoreChannelRequest) ProtoMessage() {}
 
 func (x *RestoreChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4435,7 +4742,7 @@ func (x *RestoreChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreChannelRequest.ProtoReflect.Descriptor instead.
 func (*RestoreChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{49}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RestoreChannelRequest) GetChannelId() string {
@@ -4455,7 +4762,7 @@ type ListTrashRequest struct {
 
 func (x *ListTrashRequest) Reset() {
 	*x = ListTrashRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4467,7 +4774,7 @@ func (x *ListTrashRequest) String() string {
 func (*ListTrashRequest) ProtoMessage() {}
 
 func (x *ListTrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4480,7 +4787,7 @@ func (x *ListTrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTrashRequest.ProtoReflect.Descriptor instead.
 func (*ListTrashRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{50}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ListTrashRequest) GetAfterChannelId() string {
@@ -4508,7 +4815,7 @@ type TrashedChannel struct {
 
 func (x *TrashedChannel) Reset() {
 	*x = TrashedChannel{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4520,7 +4827,7 @@ func (x *TrashedChannel) String() string {
 func (*TrashedChannel) ProtoMessage() {}
 
 func (x *TrashedChannel) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4533,7 +4840,7 @@ func (x *TrashedChannel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashedChannel.ProtoReflect.Descriptor instead.
 func (*TrashedChannel) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{51}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *TrashedChannel) GetChannel() *Channel {
@@ -4567,7 +4874,7 @@ type ListTrashResponse struct {
 
 func (x *ListTrashResponse) Reset() {
 	*x = ListTrashResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4579,7 +4886,7 @@ func (x *ListTrashResponse) String() string {
 func (*ListTrashResponse) ProtoMessage() {}
 
 func (x *ListTrashResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4592,7 +4899,7 @@ func (x *ListTrashResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTrashResponse.ProtoReflect.Descriptor instead.
 func (*ListTrashResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{52}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListTrashResponse) GetChannels() []*TrashedChannel {
@@ -4618,7 +4925,7 @@ type ChannelResponse struct {
 
 func (x *ChannelResponse) Reset() {
 	*x = ChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4630,7 +4937,7 @@ func (x *ChannelResponse) String() string {
 func (*ChannelResponse) ProtoMessage() {}
 
 func (x *ChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4643,7 +4950,7 @@ func (x *ChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelResponse.ProtoReflect.Descriptor instead.
 func (*ChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{53}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ChannelResponse) GetChannel() *Channel {
@@ -4662,14 +4969,16 @@ type CreatePrivateChannelRequest struct {
 	Retention *Retention             `protobuf:"bytes,5,opt,name=retention,proto3" json:"retention,omitempty"` // absent: defaults.retention of the leader's configuration
 	// non-empty: a repeat by the same caller returns the same channel, whatever its other fields. It fails with
 	// CHANNEL_NOT_FOUND if they have left the channel since. At most 256 bytes.
-	RequestId     string `protobuf:"bytes,6,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	RequestId     string            `protobuf:"bytes,6,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Metadata      map[string]string `protobuf:"bytes,7,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the application's own data, with at most 32 entries and 4 KiB
+	SharesReads   bool              `protobuf:"varint,8,opt,name=shares_reads,json=sharesReads,proto3" json:"shares_reads,omitempty"`                                                 // the members see each other's read marks
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CreatePrivateChannelRequest) Reset() {
 	*x = CreatePrivateChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4681,7 +4990,7 @@ func (x *CreatePrivateChannelRequest) String() string {
 func (*CreatePrivateChannelRequest) ProtoMessage() {}
 
 func (x *CreatePrivateChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4694,7 +5003,7 @@ func (x *CreatePrivateChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePrivateChannelRequest.ProtoReflect.Descriptor instead.
 func (*CreatePrivateChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{54}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CreatePrivateChannelRequest) GetName() string {
@@ -4739,6 +5048,20 @@ func (x *CreatePrivateChannelRequest) GetRequestId() string {
 	return ""
 }
 
+func (x *CreatePrivateChannelRequest) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+func (x *CreatePrivateChannelRequest) GetSharesReads() bool {
+	if x != nil {
+		return x.SharesReads
+	}
+	return false
+}
+
 type OpenDirectRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // up to 8 others; none: notes to oneself
@@ -4748,7 +5071,7 @@ type OpenDirectRequest struct {
 
 func (x *OpenDirectRequest) Reset() {
 	*x = OpenDirectRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4760,7 +5083,7 @@ func (x *OpenDirectRequest) String() string {
 func (*OpenDirectRequest) ProtoMessage() {}
 
 func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4773,7 +5096,7 @@ func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectRequest.ProtoReflect.Descriptor instead.
 func (*OpenDirectRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{55}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *OpenDirectRequest) GetUserIds() []string {
@@ -4793,7 +5116,7 @@ type OpenDirectResponse struct {
 
 func (x *OpenDirectResponse) Reset() {
 	*x = OpenDirectResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4805,7 +5128,7 @@ func (x *OpenDirectResponse) String() string {
 func (*OpenDirectResponse) ProtoMessage() {}
 
 func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4818,7 +5141,7 @@ func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectResponse.ProtoReflect.Descriptor instead.
 func (*OpenDirectResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{56}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *OpenDirectResponse) GetChannel() *Channel {
@@ -4845,7 +5168,7 @@ type AddChannelMembersRequest struct {
 
 func (x *AddChannelMembersRequest) Reset() {
 	*x = AddChannelMembersRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4857,7 +5180,7 @@ func (x *AddChannelMembersRequest) String() string {
 func (*AddChannelMembersRequest) ProtoMessage() {}
 
 func (x *AddChannelMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4870,7 +5193,7 @@ func (x *AddChannelMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddChannelMembersRequest.ProtoReflect.Descriptor instead.
 func (*AddChannelMembersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{57}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *AddChannelMembersRequest) GetChannelId() string {
@@ -4897,7 +5220,7 @@ type RemoveChannelMemberRequest struct {
 
 func (x *RemoveChannelMemberRequest) Reset() {
 	*x = RemoveChannelMemberRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4909,7 +5232,7 @@ func (x *RemoveChannelMemberRequest) String() string {
 func (*RemoveChannelMemberRequest) ProtoMessage() {}
 
 func (x *RemoveChannelMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4922,7 +5245,7 @@ func (x *RemoveChannelMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveChannelMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveChannelMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{58}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RemoveChannelMemberRequest) GetChannelId() string {
@@ -4947,7 +5270,7 @@ type RemoveChannelMemberResponse struct {
 
 func (x *RemoveChannelMemberResponse) Reset() {
 	*x = RemoveChannelMemberResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4959,7 +5282,7 @@ func (x *RemoveChannelMemberResponse) String() string {
 func (*RemoveChannelMemberResponse) ProtoMessage() {}
 
 func (x *RemoveChannelMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4972,7 +5295,7 @@ func (x *RemoveChannelMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveChannelMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveChannelMemberResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{59}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{62}
 }
 
 type ListChannelMembersRequest struct {
@@ -4986,7 +5309,7 @@ type ListChannelMembersRequest struct {
 
 func (x *ListChannelMembersRequest) Reset() {
 	*x = ListChannelMembersRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4998,7 +5321,7 @@ func (x *ListChannelMembersRequest) String() string {
 func (*ListChannelMembersRequest) ProtoMessage() {}
 
 func (x *ListChannelMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5011,7 +5334,7 @@ func (x *ListChannelMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelMembersRequest.ProtoReflect.Descriptor instead.
 func (*ListChannelMembersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{60}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ListChannelMembersRequest) GetChannelId() string {
@@ -5040,13 +5363,19 @@ type ChannelMember struct {
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	IsOwner       bool                   `protobuf:"varint,2,opt,name=is_owner,json=isOwner,proto3" json:"is_owner,omitempty"`
 	FirstSequence uint64                 `protobuf:"varint,3,opt,name=first_sequence,json=firstSequence,proto3" json:"first_sequence,omitempty"` // from where the member may read
+	// The member's read mark, in a channel with shares_reads. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Receipt:
+	//
+	//	*ChannelMember_ReadSequence
+	Receipt       isChannelMember_Receipt `protobuf_oneof:"receipt"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ChannelMember) Reset() {
 	*x = ChannelMember{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5058,7 +5387,7 @@ func (x *ChannelMember) String() string {
 func (*ChannelMember) ProtoMessage() {}
 
 func (x *ChannelMember) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5071,7 +5400,7 @@ func (x *ChannelMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelMember.ProtoReflect.Descriptor instead.
 func (*ChannelMember) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{61}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ChannelMember) GetUserId() string {
@@ -5095,6 +5424,32 @@ func (x *ChannelMember) GetFirstSequence() uint64 {
 	return 0
 }
 
+func (x *ChannelMember) GetReceipt() isChannelMember_Receipt {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
+func (x *ChannelMember) GetReadSequence() uint64 {
+	if x != nil {
+		if x, ok := x.Receipt.(*ChannelMember_ReadSequence); ok {
+			return x.ReadSequence
+		}
+	}
+	return 0
+}
+
+type isChannelMember_Receipt interface {
+	isChannelMember_Receipt()
+}
+
+type ChannelMember_ReadSequence struct {
+	ReadSequence uint64 `protobuf:"varint,4,opt,name=read_sequence,json=readSequence,proto3,oneof"`
+}
+
+func (*ChannelMember_ReadSequence) isChannelMember_Receipt() {}
+
 type ListChannelMembersResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Members       []*ChannelMember       `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
@@ -5105,7 +5460,7 @@ type ListChannelMembersResponse struct {
 
 func (x *ListChannelMembersResponse) Reset() {
 	*x = ListChannelMembersResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5117,7 +5472,7 @@ func (x *ListChannelMembersResponse) String() string {
 func (*ListChannelMembersResponse) ProtoMessage() {}
 
 func (x *ListChannelMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5130,7 +5485,7 @@ func (x *ListChannelMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelMembersResponse.ProtoReflect.Descriptor instead.
 func (*ListChannelMembersResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{62}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ListChannelMembersResponse) GetMembers() []*ChannelMember {
@@ -5157,7 +5512,7 @@ type SetChannelOwnerRequest struct {
 
 func (x *SetChannelOwnerRequest) Reset() {
 	*x = SetChannelOwnerRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5169,7 +5524,7 @@ func (x *SetChannelOwnerRequest) String() string {
 func (*SetChannelOwnerRequest) ProtoMessage() {}
 
 func (x *SetChannelOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5182,7 +5537,7 @@ func (x *SetChannelOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelOwnerRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{63}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SetChannelOwnerRequest) GetChannelId() string {
@@ -5209,7 +5564,7 @@ type SetTopicRequest struct {
 
 func (x *SetTopicRequest) Reset() {
 	*x = SetTopicRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5221,7 +5576,7 @@ func (x *SetTopicRequest) String() string {
 func (*SetTopicRequest) ProtoMessage() {}
 
 func (x *SetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5234,7 +5589,7 @@ func (x *SetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTopicRequest.ProtoReflect.Descriptor instead.
 func (*SetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{64}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SetTopicRequest) GetChannelId() string {
@@ -5251,6 +5606,337 @@ func (x *SetTopicRequest) GetTopic() string {
 	return ""
 }
 
+type SetChannelMetadataRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Metadata      map[string]string      `protobuf:"bytes,2,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // an empty value removes its key; at most 32 entries and 4 KiB may result
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetChannelMetadataRequest) Reset() {
+	*x = SetChannelMetadataRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetChannelMetadataRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetChannelMetadataRequest) ProtoMessage() {}
+
+func (x *SetChannelMetadataRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetChannelMetadataRequest.ProtoReflect.Descriptor instead.
+func (*SetChannelMetadataRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{68}
+}
+
+func (x *SetChannelMetadataRequest) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *SetChannelMetadataRequest) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+type ListConversationsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"`                         // 0 means 100; at most 1000
+	PageToken     string                 `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"` // of the previous response, from any node
+	UnreadOnly    bool                   `protobuf:"varint,3,opt,name=unread_only,json=unreadOnly,proto3" json:"unread_only,omitempty"`
+	Metadata      map[string]string      `protobuf:"bytes,4,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // only channels that have all these entries; not for guests and end users
+	ReaderId      string                 `protobuf:"bytes,5,opt,name=reader_id,json=readerId,proto3" json:"reader_id,omitempty"`                                                           // empty: the caller
+	EndUsersOnly  bool                   `protobuf:"varint,6,opt,name=end_users_only,json=endUsersOnly,proto3" json:"end_users_only,omitempty"`                                            // only channels with has_end_users
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListConversationsRequest) Reset() {
+	*x = ListConversationsRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListConversationsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListConversationsRequest) ProtoMessage() {}
+
+func (x *ListConversationsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListConversationsRequest.ProtoReflect.Descriptor instead.
+func (*ListConversationsRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *ListConversationsRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *ListConversationsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+func (x *ListConversationsRequest) GetUnreadOnly() bool {
+	if x != nil {
+		return x.UnreadOnly
+	}
+	return false
+}
+
+func (x *ListConversationsRequest) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+func (x *ListConversationsRequest) GetReaderId() string {
+	if x != nil {
+		return x.ReaderId
+	}
+	return ""
+}
+
+func (x *ListConversationsRequest) GetEndUsersOnly() bool {
+	if x != nil {
+		return x.EndUsersOnly
+	}
+	return false
+}
+
+// The newest MESSAGE that the reader may read, and that is neither deleted nor thread-only.
+type LastMessage struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Message *StoredMessage         `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"` // as in a Pin
+	Text    string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`       // the current text; at most its first 8 KiB
+	// Types that are valid to be assigned to Editor:
+	//
+	//	*LastMessage_EditorId
+	Editor        isLastMessage_Editor `protobuf_oneof:"editor"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LastMessage) Reset() {
+	*x = LastMessage{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LastMessage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LastMessage) ProtoMessage() {}
+
+func (x *LastMessage) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LastMessage.ProtoReflect.Descriptor instead.
+func (*LastMessage) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{70}
+}
+
+func (x *LastMessage) GetMessage() *StoredMessage {
+	if x != nil {
+		return x.Message
+	}
+	return nil
+}
+
+func (x *LastMessage) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *LastMessage) GetEditor() isLastMessage_Editor {
+	if x != nil {
+		return x.Editor
+	}
+	return nil
+}
+
+func (x *LastMessage) GetEditorId() string {
+	if x != nil {
+		if x, ok := x.Editor.(*LastMessage_EditorId); ok {
+			return x.EditorId
+		}
+	}
+	return ""
+}
+
+type isLastMessage_Editor interface {
+	isLastMessage_Editor()
+}
+
+type LastMessage_EditorId struct {
+	EditorId string `protobuf:"bytes,3,opt,name=editor_id,json=editorId,proto3,oneof"` // who wrote that text, if not the author
+}
+
+func (*LastMessage_EditorId) isLastMessage_Editor() {}
+
+type Conversation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Channel       *Channel               `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`
+	LastMessage   *LastMessage           `protobuf:"bytes,2,opt,name=last_message,json=lastMessage,proto3" json:"last_message,omitempty"` // absent if there is none
+	Unread        *UnreadRow             `protobuf:"bytes,3,opt,name=unread,proto3" json:"unread,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Conversation) Reset() {
+	*x = Conversation{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Conversation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Conversation) ProtoMessage() {}
+
+func (x *Conversation) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Conversation.ProtoReflect.Descriptor instead.
+func (*Conversation) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{71}
+}
+
+func (x *Conversation) GetChannel() *Channel {
+	if x != nil {
+		return x.Channel
+	}
+	return nil
+}
+
+func (x *Conversation) GetLastMessage() *LastMessage {
+	if x != nil {
+		return x.LastMessage
+	}
+	return nil
+}
+
+func (x *Conversation) GetUnread() *UnreadRow {
+	if x != nil {
+		return x.Unread
+	}
+	return nil
+}
+
+type ListConversationsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Conversations []*Conversation        `protobuf:"bytes,1,rep,name=conversations,proto3" json:"conversations,omitempty"`                        // may be fewer than the limit, also with a next page
+	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"` // empty: there are no more conversations
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListConversationsResponse) Reset() {
+	*x = ListConversationsResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListConversationsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListConversationsResponse) ProtoMessage() {}
+
+func (x *ListConversationsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListConversationsResponse.ProtoReflect.Descriptor instead.
+func (*ListConversationsResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{72}
+}
+
+func (x *ListConversationsResponse) GetConversations() []*Conversation {
+	if x != nil {
+		return x.Conversations
+	}
+	return nil
+}
+
+func (x *ListConversationsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
 type WatchChannelsRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	ReaderId   string                 `protobuf:"bytes,1,opt,name=reader_id,json=readerId,proto3" json:"reader_id,omitempty"`        // empty: the caller; without one, the changes have no `unread`
@@ -5261,13 +5947,15 @@ type WatchChannelsRequest struct {
 	BadgesOnly      bool `protobuf:"varint,4,opt,name=badges_only,json=badgesOnly,proto3" json:"badges_only,omitempty"`
 	WithHidden      bool `protobuf:"varint,5,opt,name=with_hidden,json=withHidden,proto3" json:"with_hidden,omitempty"`                // with joined_only: hidden direct channels are sent too, so that private answers are noticed
 	WithPermissions bool `protobuf:"varint,6,opt,name=with_permissions,json=withPermissions,proto3" json:"with_permissions,omitempty"` // each channel has `permissions`, and is sent again when they change
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// A channel with has_end_users is sent only once it changes. ListConversations has those channels in pages.
+	DefersEndUsers bool `protobuf:"varint,7,opt,name=defers_end_users,json=defersEndUsers,proto3" json:"defers_end_users,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *WatchChannelsRequest) Reset() {
 	*x = WatchChannelsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5279,7 +5967,7 @@ func (x *WatchChannelsRequest) String() string {
 func (*WatchChannelsRequest) ProtoMessage() {}
 
 func (x *WatchChannelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5292,7 +5980,7 @@ func (x *WatchChannelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChannelsRequest.ProtoReflect.Descriptor instead.
 func (*WatchChannelsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{65}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *WatchChannelsRequest) GetReaderId() string {
@@ -5337,6 +6025,13 @@ func (x *WatchChannelsRequest) GetWithPermissions() bool {
 	return false
 }
 
+func (x *WatchChannelsRequest) GetDefersEndUsers() bool {
+	if x != nil {
+		return x.DefersEndUsers
+	}
+	return false
+}
+
 type ChannelChange struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Channel *Channel               `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`              // with is_gone, only its id
@@ -5360,7 +6055,7 @@ type ChannelChange struct {
 
 func (x *ChannelChange) Reset() {
 	*x = ChannelChange{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5372,7 +6067,7 @@ func (x *ChannelChange) String() string {
 func (*ChannelChange) ProtoMessage() {}
 
 func (x *ChannelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5385,7 +6080,7 @@ func (x *ChannelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelChange.ProtoReflect.Descriptor instead.
 func (*ChannelChange) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{66}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ChannelChange) GetChannel() *Channel {
@@ -5480,7 +6175,7 @@ type WatchChannelsResponse struct {
 
 func (x *WatchChannelsResponse) Reset() {
 	*x = WatchChannelsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5492,7 +6187,7 @@ func (x *WatchChannelsResponse) String() string {
 func (*WatchChannelsResponse) ProtoMessage() {}
 
 func (x *WatchChannelsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5505,7 +6200,7 @@ func (x *WatchChannelsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChannelsResponse.ProtoReflect.Descriptor instead.
 func (*WatchChannelsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{67}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *WatchChannelsResponse) GetChanges() []*ChannelChange {
@@ -5573,7 +6268,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5585,7 +6280,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5598,7 +6293,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{68}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Retention) GetMaxMessages() uint64 {
@@ -5668,7 +6363,7 @@ type UpdateChannelRequest struct {
 
 func (x *UpdateChannelRequest) Reset() {
 	*x = UpdateChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5680,7 +6375,7 @@ func (x *UpdateChannelRequest) String() string {
 func (*UpdateChannelRequest) ProtoMessage() {}
 
 func (x *UpdateChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5693,7 +6388,7 @@ func (x *UpdateChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateChannelRequest.ProtoReflect.Descriptor instead.
 func (*UpdateChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{69}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *UpdateChannelRequest) GetChannelId() string {
@@ -5726,7 +6421,7 @@ type UpdateChannelResponse struct {
 
 func (x *UpdateChannelResponse) Reset() {
 	*x = UpdateChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5738,7 +6433,7 @@ func (x *UpdateChannelResponse) String() string {
 func (*UpdateChannelResponse) ProtoMessage() {}
 
 func (x *UpdateChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5751,7 +6446,7 @@ func (x *UpdateChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateChannelResponse.ProtoReflect.Descriptor instead.
 func (*UpdateChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{70}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *UpdateChannelResponse) GetChannel() *Channel {
@@ -5771,7 +6466,7 @@ type PurgeChannelRequest struct {
 
 func (x *PurgeChannelRequest) Reset() {
 	*x = PurgeChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5783,7 +6478,7 @@ func (x *PurgeChannelRequest) String() string {
 func (*PurgeChannelRequest) ProtoMessage() {}
 
 func (x *PurgeChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5796,7 +6491,7 @@ func (x *PurgeChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeChannelRequest.ProtoReflect.Descriptor instead.
 func (*PurgeChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{71}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *PurgeChannelRequest) GetChannelId() string {
@@ -5822,7 +6517,7 @@ type PurgeChannelResponse struct {
 
 func (x *PurgeChannelResponse) Reset() {
 	*x = PurgeChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5834,7 +6529,7 @@ func (x *PurgeChannelResponse) String() string {
 func (*PurgeChannelResponse) ProtoMessage() {}
 
 func (x *PurgeChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5847,7 +6542,7 @@ func (x *PurgeChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeChannelResponse.ProtoReflect.Descriptor instead.
 func (*PurgeChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{72}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *PurgeChannelResponse) GetFirstSequence() uint64 {
@@ -5867,7 +6562,7 @@ type DeleteChannelRequest struct {
 
 func (x *DeleteChannelRequest) Reset() {
 	*x = DeleteChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5879,7 +6574,7 @@ func (x *DeleteChannelRequest) String() string {
 func (*DeleteChannelRequest) ProtoMessage() {}
 
 func (x *DeleteChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5892,7 +6587,7 @@ func (x *DeleteChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteChannelRequest.ProtoReflect.Descriptor instead.
 func (*DeleteChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{73}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *DeleteChannelRequest) GetChannelId() string {
@@ -5917,7 +6612,7 @@ type DeleteChannelResponse struct {
 
 func (x *DeleteChannelResponse) Reset() {
 	*x = DeleteChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5929,7 +6624,7 @@ func (x *DeleteChannelResponse) String() string {
 func (*DeleteChannelResponse) ProtoMessage() {}
 
 func (x *DeleteChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5942,7 +6637,7 @@ func (x *DeleteChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteChannelResponse.ProtoReflect.Descriptor instead.
 func (*DeleteChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{74}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{82}
 }
 
 type GetPresenceRequest struct {
@@ -5954,7 +6649,7 @@ type GetPresenceRequest struct {
 
 func (x *GetPresenceRequest) Reset() {
 	*x = GetPresenceRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5966,7 +6661,7 @@ func (x *GetPresenceRequest) String() string {
 func (*GetPresenceRequest) ProtoMessage() {}
 
 func (x *GetPresenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5979,7 +6674,7 @@ func (x *GetPresenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPresenceRequest.ProtoReflect.Descriptor instead.
 func (*GetPresenceRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{75}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *GetPresenceRequest) GetChannelId() string {
@@ -5999,7 +6694,7 @@ type GetPresenceResponse struct {
 
 func (x *GetPresenceResponse) Reset() {
 	*x = GetPresenceResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6011,7 +6706,7 @@ func (x *GetPresenceResponse) String() string {
 func (*GetPresenceResponse) ProtoMessage() {}
 
 func (x *GetPresenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6024,7 +6719,7 @@ func (x *GetPresenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPresenceResponse.ProtoReflect.Descriptor instead.
 func (*GetPresenceResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{76}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *GetPresenceResponse) GetUserIds() []string {
@@ -6053,7 +6748,7 @@ type SendSignalRequest struct {
 
 func (x *SendSignalRequest) Reset() {
 	*x = SendSignalRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6065,7 +6760,7 @@ func (x *SendSignalRequest) String() string {
 func (*SendSignalRequest) ProtoMessage() {}
 
 func (x *SendSignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6078,7 +6773,7 @@ func (x *SendSignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSignalRequest.ProtoReflect.Descriptor instead.
 func (*SendSignalRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{77}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *SendSignalRequest) GetChannelId() string {
@@ -6117,7 +6812,7 @@ type SendSignalResponse struct {
 
 func (x *SendSignalResponse) Reset() {
 	*x = SendSignalResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6129,7 +6824,7 @@ func (x *SendSignalResponse) String() string {
 func (*SendSignalResponse) ProtoMessage() {}
 
 func (x *SendSignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6142,7 +6837,7 @@ func (x *SendSignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSignalResponse.ProtoReflect.Descriptor instead.
 func (*SendSignalResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{78}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{86}
 }
 
 type ReadRelatedRequest struct {
@@ -6156,7 +6851,7 @@ type ReadRelatedRequest struct {
 
 func (x *ReadRelatedRequest) Reset() {
 	*x = ReadRelatedRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6168,7 +6863,7 @@ func (x *ReadRelatedRequest) String() string {
 func (*ReadRelatedRequest) ProtoMessage() {}
 
 func (x *ReadRelatedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6181,7 +6876,7 @@ func (x *ReadRelatedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRelatedRequest.ProtoReflect.Descriptor instead.
 func (*ReadRelatedRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{79}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ReadRelatedRequest) GetChannelId() string {
@@ -6216,7 +6911,7 @@ type ReadRelatedResponse struct {
 
 func (x *ReadRelatedResponse) Reset() {
 	*x = ReadRelatedResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6228,7 +6923,7 @@ func (x *ReadRelatedResponse) String() string {
 func (*ReadRelatedResponse) ProtoMessage() {}
 
 func (x *ReadRelatedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6241,7 +6936,7 @@ func (x *ReadRelatedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRelatedResponse.ProtoReflect.Descriptor instead.
 func (*ReadRelatedResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{80}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ReadRelatedResponse) GetMessages() []*StoredMessage {
@@ -6277,7 +6972,7 @@ type ReadRepliesRequest struct {
 
 func (x *ReadRepliesRequest) Reset() {
 	*x = ReadRepliesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6289,7 +6984,7 @@ func (x *ReadRepliesRequest) String() string {
 func (*ReadRepliesRequest) ProtoMessage() {}
 
 func (x *ReadRepliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6302,7 +6997,7 @@ func (x *ReadRepliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepliesRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepliesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{81}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ReadRepliesRequest) GetChannelId() string {
@@ -6344,7 +7039,7 @@ type ReadRepliesResponse struct {
 
 func (x *ReadRepliesResponse) Reset() {
 	*x = ReadRepliesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6356,7 +7051,7 @@ func (x *ReadRepliesResponse) String() string {
 func (*ReadRepliesResponse) ProtoMessage() {}
 
 func (x *ReadRepliesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6369,7 +7064,7 @@ func (x *ReadRepliesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepliesResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepliesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{82}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ReadRepliesResponse) GetMessages() []*StoredMessage {
@@ -6405,7 +7100,7 @@ type MarkReadRequest struct {
 
 func (x *MarkReadRequest) Reset() {
 	*x = MarkReadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6417,7 +7112,7 @@ func (x *MarkReadRequest) String() string {
 func (*MarkReadRequest) ProtoMessage() {}
 
 func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6430,7 +7125,7 @@ func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadRequest.ProtoReflect.Descriptor instead.
 func (*MarkReadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{83}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *MarkReadRequest) GetChannelId() string {
@@ -6470,7 +7165,7 @@ type MarkReadResponse struct {
 
 func (x *MarkReadResponse) Reset() {
 	*x = MarkReadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6482,7 +7177,7 @@ func (x *MarkReadResponse) String() string {
 func (*MarkReadResponse) ProtoMessage() {}
 
 func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6495,7 +7190,7 @@ func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadResponse.ProtoReflect.Descriptor instead.
 func (*MarkReadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{84}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *MarkReadResponse) GetSequence() uint64 {
@@ -6517,7 +7212,7 @@ type ListUnreadRequest struct {
 
 func (x *ListUnreadRequest) Reset() {
 	*x = ListUnreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6529,7 +7224,7 @@ func (x *ListUnreadRequest) String() string {
 func (*ListUnreadRequest) ProtoMessage() {}
 
 func (x *ListUnreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6542,7 +7237,7 @@ func (x *ListUnreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUnreadRequest.ProtoReflect.Descriptor instead.
 func (*ListUnreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{85}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ListUnreadRequest) GetReaderId() string {
@@ -6583,7 +7278,7 @@ type ListUnreadResponse struct {
 
 func (x *ListUnreadResponse) Reset() {
 	*x = ListUnreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6595,7 +7290,7 @@ func (x *ListUnreadResponse) String() string {
 func (*ListUnreadResponse) ProtoMessage() {}
 
 func (x *ListUnreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6608,7 +7303,7 @@ func (x *ListUnreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUnreadResponse.ProtoReflect.Descriptor instead.
 func (*ListUnreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{86}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ListUnreadResponse) GetRows() []*UnreadRow {
@@ -6645,7 +7340,7 @@ type UnreadRow struct {
 
 func (x *UnreadRow) Reset() {
 	*x = UnreadRow{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6657,7 +7352,7 @@ func (x *UnreadRow) String() string {
 func (*UnreadRow) ProtoMessage() {}
 
 func (x *UnreadRow) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6670,7 +7365,7 @@ func (x *UnreadRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadRow.ProtoReflect.Descriptor instead.
 func (*UnreadRow) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{87}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *UnreadRow) GetChannelId() string {
@@ -6751,7 +7446,7 @@ type JoinChannelRequest struct {
 
 func (x *JoinChannelRequest) Reset() {
 	*x = JoinChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6763,7 +7458,7 @@ func (x *JoinChannelRequest) String() string {
 func (*JoinChannelRequest) ProtoMessage() {}
 
 func (x *JoinChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6776,7 +7471,7 @@ func (x *JoinChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinChannelRequest.ProtoReflect.Descriptor instead.
 func (*JoinChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{88}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *JoinChannelRequest) GetChannelId() string {
@@ -6803,7 +7498,7 @@ type LeaveChannelRequest struct {
 
 func (x *LeaveChannelRequest) Reset() {
 	*x = LeaveChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6815,7 +7510,7 @@ func (x *LeaveChannelRequest) String() string {
 func (*LeaveChannelRequest) ProtoMessage() {}
 
 func (x *LeaveChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6828,7 +7523,7 @@ func (x *LeaveChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveChannelRequest.ProtoReflect.Descriptor instead.
 func (*LeaveChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{89}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *LeaveChannelRequest) GetChannelId() string {
@@ -6857,7 +7552,7 @@ type SetChannelSettingsRequest struct {
 
 func (x *SetChannelSettingsRequest) Reset() {
 	*x = SetChannelSettingsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6869,7 +7564,7 @@ func (x *SetChannelSettingsRequest) String() string {
 func (*SetChannelSettingsRequest) ProtoMessage() {}
 
 func (x *SetChannelSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6882,7 +7577,7 @@ func (x *SetChannelSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelSettingsRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{90}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *SetChannelSettingsRequest) GetChannelId() string {
@@ -6921,7 +7616,7 @@ type SetChannelSettingsResponse struct {
 
 func (x *SetChannelSettingsResponse) Reset() {
 	*x = SetChannelSettingsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6933,7 +7628,7 @@ func (x *SetChannelSettingsResponse) String() string {
 func (*SetChannelSettingsResponse) ProtoMessage() {}
 
 func (x *SetChannelSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6946,7 +7641,7 @@ func (x *SetChannelSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelSettingsResponse.ProtoReflect.Descriptor instead.
 func (*SetChannelSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{91}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{99}
 }
 
 type SetChannelDefaultRequest struct {
@@ -6959,7 +7654,7 @@ type SetChannelDefaultRequest struct {
 
 func (x *SetChannelDefaultRequest) Reset() {
 	*x = SetChannelDefaultRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6971,7 +7666,7 @@ func (x *SetChannelDefaultRequest) String() string {
 func (*SetChannelDefaultRequest) ProtoMessage() {}
 
 func (x *SetChannelDefaultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6984,7 +7679,7 @@ func (x *SetChannelDefaultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelDefaultRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelDefaultRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{92}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *SetChannelDefaultRequest) GetChannelId() string {
@@ -7011,7 +7706,7 @@ type ArchiveChannelRequest struct {
 
 func (x *ArchiveChannelRequest) Reset() {
 	*x = ArchiveChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7023,7 +7718,7 @@ func (x *ArchiveChannelRequest) String() string {
 func (*ArchiveChannelRequest) ProtoMessage() {}
 
 func (x *ArchiveChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7036,7 +7731,7 @@ func (x *ArchiveChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ArchiveChannelRequest.ProtoReflect.Descriptor instead.
 func (*ArchiveChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{93}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ArchiveChannelRequest) GetChannelId() string {
@@ -7065,7 +7760,7 @@ type ReadThreadRequest struct {
 
 func (x *ReadThreadRequest) Reset() {
 	*x = ReadThreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7077,7 +7772,7 @@ func (x *ReadThreadRequest) String() string {
 func (*ReadThreadRequest) ProtoMessage() {}
 
 func (x *ReadThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7090,7 +7785,7 @@ func (x *ReadThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadThreadRequest.ProtoReflect.Descriptor instead.
 func (*ReadThreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{94}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ReadThreadRequest) GetChannelId() string {
@@ -7131,7 +7826,7 @@ type ReadThreadResponse struct {
 
 func (x *ReadThreadResponse) Reset() {
 	*x = ReadThreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7143,7 +7838,7 @@ func (x *ReadThreadResponse) String() string {
 func (*ReadThreadResponse) ProtoMessage() {}
 
 func (x *ReadThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7156,7 +7851,7 @@ func (x *ReadThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadThreadResponse.ProtoReflect.Descriptor instead.
 func (*ReadThreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{95}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ReadThreadResponse) GetMessages() []*StoredMessage {
@@ -7184,7 +7879,7 @@ type GetThreadsRequest struct {
 
 func (x *GetThreadsRequest) Reset() {
 	*x = GetThreadsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7196,7 +7891,7 @@ func (x *GetThreadsRequest) String() string {
 func (*GetThreadsRequest) ProtoMessage() {}
 
 func (x *GetThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7209,7 +7904,7 @@ func (x *GetThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetThreadsRequest.ProtoReflect.Descriptor instead.
 func (*GetThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{96}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *GetThreadsRequest) GetChannelId() string {
@@ -7248,7 +7943,7 @@ type Thread struct {
 
 func (x *Thread) Reset() {
 	*x = Thread{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7260,7 +7955,7 @@ func (x *Thread) String() string {
 func (*Thread) ProtoMessage() {}
 
 func (x *Thread) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7273,7 +7968,7 @@ func (x *Thread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Thread.ProtoReflect.Descriptor instead.
 func (*Thread) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{97}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Thread) GetRootSequence() uint64 {
@@ -7334,7 +8029,7 @@ type GetThreadsResponse struct {
 
 func (x *GetThreadsResponse) Reset() {
 	*x = GetThreadsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7346,7 +8041,7 @@ func (x *GetThreadsResponse) String() string {
 func (*GetThreadsResponse) ProtoMessage() {}
 
 func (x *GetThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7359,7 +8054,7 @@ func (x *GetThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetThreadsResponse.ProtoReflect.Descriptor instead.
 func (*GetThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{98}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *GetThreadsResponse) GetThreads() []*Thread {
@@ -7381,7 +8076,7 @@ type ListThreadsRequest struct {
 
 func (x *ListThreadsRequest) Reset() {
 	*x = ListThreadsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7393,7 +8088,7 @@ func (x *ListThreadsRequest) String() string {
 func (*ListThreadsRequest) ProtoMessage() {}
 
 func (x *ListThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7406,7 +8101,7 @@ func (x *ListThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListThreadsRequest.ProtoReflect.Descriptor instead.
 func (*ListThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{99}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ListThreadsRequest) GetReaderId() string {
@@ -7455,7 +8150,7 @@ type FollowedThread struct {
 
 func (x *FollowedThread) Reset() {
 	*x = FollowedThread{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7467,7 +8162,7 @@ func (x *FollowedThread) String() string {
 func (*FollowedThread) ProtoMessage() {}
 
 func (x *FollowedThread) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7480,7 +8175,7 @@ func (x *FollowedThread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowedThread.ProtoReflect.Descriptor instead.
 func (*FollowedThread) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{100}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *FollowedThread) GetChannelId() string {
@@ -7550,7 +8245,7 @@ type ListThreadsResponse struct {
 
 func (x *ListThreadsResponse) Reset() {
 	*x = ListThreadsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7562,7 +8257,7 @@ func (x *ListThreadsResponse) String() string {
 func (*ListThreadsResponse) ProtoMessage() {}
 
 func (x *ListThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7575,7 +8270,7 @@ func (x *ListThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListThreadsResponse.ProtoReflect.Descriptor instead.
 func (*ListThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{101}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ListThreadsResponse) GetThreads() []*FollowedThread {
@@ -7611,7 +8306,7 @@ type FollowThreadRequest struct {
 
 func (x *FollowThreadRequest) Reset() {
 	*x = FollowThreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7623,7 +8318,7 @@ func (x *FollowThreadRequest) String() string {
 func (*FollowThreadRequest) ProtoMessage() {}
 
 func (x *FollowThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7636,7 +8331,7 @@ func (x *FollowThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowThreadRequest.ProtoReflect.Descriptor instead.
 func (*FollowThreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{102}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *FollowThreadRequest) GetChannelId() string {
@@ -7675,7 +8370,7 @@ type FollowThreadResponse struct {
 
 func (x *FollowThreadResponse) Reset() {
 	*x = FollowThreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7687,7 +8382,7 @@ func (x *FollowThreadResponse) String() string {
 func (*FollowThreadResponse) ProtoMessage() {}
 
 func (x *FollowThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7700,7 +8395,7 @@ func (x *FollowThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowThreadResponse.ProtoReflect.Descriptor instead.
 func (*FollowThreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{103}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{111}
 }
 
 type ListInboxRequest struct {
@@ -7715,7 +8410,7 @@ type ListInboxRequest struct {
 
 func (x *ListInboxRequest) Reset() {
 	*x = ListInboxRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7727,7 +8422,7 @@ func (x *ListInboxRequest) String() string {
 func (*ListInboxRequest) ProtoMessage() {}
 
 func (x *ListInboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7740,7 +8435,7 @@ func (x *ListInboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInboxRequest.ProtoReflect.Descriptor instead.
 func (*ListInboxRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{104}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ListInboxRequest) GetReaderId() string {
@@ -7790,7 +8485,7 @@ type InboxItem struct {
 
 func (x *InboxItem) Reset() {
 	*x = InboxItem{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7802,7 +8497,7 @@ func (x *InboxItem) String() string {
 func (*InboxItem) ProtoMessage() {}
 
 func (x *InboxItem) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7815,7 +8510,7 @@ func (x *InboxItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InboxItem.ProtoReflect.Descriptor instead.
 func (*InboxItem) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{105}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *InboxItem) GetChannelId() string {
@@ -7889,7 +8584,7 @@ type ListInboxResponse struct {
 
 func (x *ListInboxResponse) Reset() {
 	*x = ListInboxResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7901,7 +8596,7 @@ func (x *ListInboxResponse) String() string {
 func (*ListInboxResponse) ProtoMessage() {}
 
 func (x *ListInboxResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7914,7 +8609,7 @@ func (x *ListInboxResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInboxResponse.ProtoReflect.Descriptor instead.
 func (*ListInboxResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{106}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *ListInboxResponse) GetItems() []*InboxItem {
@@ -7942,7 +8637,7 @@ type SetPinnedRequest struct {
 
 func (x *SetPinnedRequest) Reset() {
 	*x = SetPinnedRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7954,7 +8649,7 @@ func (x *SetPinnedRequest) String() string {
 func (*SetPinnedRequest) ProtoMessage() {}
 
 func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7967,7 +8662,7 @@ func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedRequest.ProtoReflect.Descriptor instead.
 func (*SetPinnedRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{107}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *SetPinnedRequest) GetChannelId() string {
@@ -7999,7 +8694,7 @@ type SetPinnedResponse struct {
 
 func (x *SetPinnedResponse) Reset() {
 	*x = SetPinnedResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8011,7 +8706,7 @@ func (x *SetPinnedResponse) String() string {
 func (*SetPinnedResponse) ProtoMessage() {}
 
 func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8024,7 +8719,7 @@ func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedResponse.ProtoReflect.Descriptor instead.
 func (*SetPinnedResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{108}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{116}
 }
 
 type ListPinsRequest struct {
@@ -8036,7 +8731,7 @@ type ListPinsRequest struct {
 
 func (x *ListPinsRequest) Reset() {
 	*x = ListPinsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8048,7 +8743,7 @@ func (x *ListPinsRequest) String() string {
 func (*ListPinsRequest) ProtoMessage() {}
 
 func (x *ListPinsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8061,7 +8756,7 @@ func (x *ListPinsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPinsRequest.ProtoReflect.Descriptor instead.
 func (*ListPinsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{109}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ListPinsRequest) GetChannelId() string {
@@ -8086,7 +8781,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8098,7 +8793,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8111,7 +8806,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{110}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Pin) GetMessage() *StoredMessage {
@@ -8170,7 +8865,7 @@ type ListPinsResponse struct {
 
 func (x *ListPinsResponse) Reset() {
 	*x = ListPinsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8182,7 +8877,7 @@ func (x *ListPinsResponse) String() string {
 func (*ListPinsResponse) ProtoMessage() {}
 
 func (x *ListPinsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8195,7 +8890,7 @@ func (x *ListPinsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPinsResponse.ProtoReflect.Descriptor instead.
 func (*ListPinsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{111}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ListPinsResponse) GetPins() []*Pin {
@@ -8215,7 +8910,7 @@ type SetPreferenceRequest struct {
 
 func (x *SetPreferenceRequest) Reset() {
 	*x = SetPreferenceRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8227,7 +8922,7 @@ func (x *SetPreferenceRequest) String() string {
 func (*SetPreferenceRequest) ProtoMessage() {}
 
 func (x *SetPreferenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8240,7 +8935,7 @@ func (x *SetPreferenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreferenceRequest.ProtoReflect.Descriptor instead.
 func (*SetPreferenceRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{112}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *SetPreferenceRequest) GetKey() string {
@@ -8265,7 +8960,7 @@ type SetPreferenceResponse struct {
 
 func (x *SetPreferenceResponse) Reset() {
 	*x = SetPreferenceResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8277,7 +8972,7 @@ func (x *SetPreferenceResponse) String() string {
 func (*SetPreferenceResponse) ProtoMessage() {}
 
 func (x *SetPreferenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8290,7 +8985,7 @@ func (x *SetPreferenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreferenceResponse.ProtoReflect.Descriptor instead.
 func (*SetPreferenceResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{113}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{121}
 }
 
 type ListPreferencesRequest struct {
@@ -8301,7 +8996,7 @@ type ListPreferencesRequest struct {
 
 func (x *ListPreferencesRequest) Reset() {
 	*x = ListPreferencesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8313,7 +9008,7 @@ func (x *ListPreferencesRequest) String() string {
 func (*ListPreferencesRequest) ProtoMessage() {}
 
 func (x *ListPreferencesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8326,7 +9021,7 @@ func (x *ListPreferencesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPreferencesRequest.ProtoReflect.Descriptor instead.
 func (*ListPreferencesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{114}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{122}
 }
 
 type Preference struct {
@@ -8339,7 +9034,7 @@ type Preference struct {
 
 func (x *Preference) Reset() {
 	*x = Preference{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[115]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8351,7 +9046,7 @@ func (x *Preference) String() string {
 func (*Preference) ProtoMessage() {}
 
 func (x *Preference) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[115]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8364,7 +9059,7 @@ func (x *Preference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preference.ProtoReflect.Descriptor instead.
 func (*Preference) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{115}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Preference) GetKey() string {
@@ -8390,7 +9085,7 @@ type ListPreferencesResponse struct {
 
 func (x *ListPreferencesResponse) Reset() {
 	*x = ListPreferencesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[116]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8402,7 +9097,7 @@ func (x *ListPreferencesResponse) String() string {
 func (*ListPreferencesResponse) ProtoMessage() {}
 
 func (x *ListPreferencesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[116]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8415,7 +9110,7 @@ func (x *ListPreferencesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPreferencesResponse.ProtoReflect.Descriptor instead.
 func (*ListPreferencesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{116}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ListPreferencesResponse) GetPreferences() []*Preference {
@@ -8436,7 +9131,7 @@ type NotLeader struct {
 
 func (x *NotLeader) Reset() {
 	*x = NotLeader{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[117]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8448,7 +9143,7 @@ func (x *NotLeader) String() string {
 func (*NotLeader) ProtoMessage() {}
 
 func (x *NotLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[117]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8461,7 +9156,7 @@ func (x *NotLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotLeader.ProtoReflect.Descriptor instead.
 func (*NotLeader) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{117}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *NotLeader) GetLeaderGrpcTarget() string {
@@ -8492,7 +9187,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[118]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8504,7 +9199,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[118]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8517,7 +9212,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{118}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Scheduled) GetScheduledId() string {
@@ -8569,7 +9264,7 @@ type ScheduleMessageRequest struct {
 
 func (x *ScheduleMessageRequest) Reset() {
 	*x = ScheduleMessageRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[119]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8581,7 +9276,7 @@ func (x *ScheduleMessageRequest) String() string {
 func (*ScheduleMessageRequest) ProtoMessage() {}
 
 func (x *ScheduleMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[119]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8594,7 +9289,7 @@ func (x *ScheduleMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleMessageRequest.ProtoReflect.Descriptor instead.
 func (*ScheduleMessageRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{119}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ScheduleMessageRequest) GetMessage() *SendMessageRequest {
@@ -8634,7 +9329,7 @@ type ScheduleMessageResponse struct {
 
 func (x *ScheduleMessageResponse) Reset() {
 	*x = ScheduleMessageResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[120]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8646,7 +9341,7 @@ func (x *ScheduleMessageResponse) String() string {
 func (*ScheduleMessageResponse) ProtoMessage() {}
 
 func (x *ScheduleMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[120]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8659,7 +9354,7 @@ func (x *ScheduleMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleMessageResponse.ProtoReflect.Descriptor instead.
 func (*ScheduleMessageResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{120}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ScheduleMessageResponse) GetScheduled() *Scheduled {
@@ -8680,7 +9375,7 @@ type ListScheduledRequest struct {
 
 func (x *ListScheduledRequest) Reset() {
 	*x = ListScheduledRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[121]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8692,7 +9387,7 @@ func (x *ListScheduledRequest) String() string {
 func (*ListScheduledRequest) ProtoMessage() {}
 
 func (x *ListScheduledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[121]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8705,7 +9400,7 @@ func (x *ListScheduledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListScheduledRequest.ProtoReflect.Descriptor instead.
 func (*ListScheduledRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{121}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *ListScheduledRequest) GetAfterScheduledId() string {
@@ -8740,7 +9435,7 @@ type ListScheduledResponse struct {
 
 func (x *ListScheduledResponse) Reset() {
 	*x = ListScheduledResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[122]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8752,7 +9447,7 @@ func (x *ListScheduledResponse) String() string {
 func (*ListScheduledResponse) ProtoMessage() {}
 
 func (x *ListScheduledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[122]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8765,7 +9460,7 @@ func (x *ListScheduledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListScheduledResponse.ProtoReflect.Descriptor instead.
 func (*ListScheduledResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{122}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ListScheduledResponse) GetScheduled() []*Scheduled {
@@ -8798,7 +9493,7 @@ type CancelScheduledRequest struct {
 
 func (x *CancelScheduledRequest) Reset() {
 	*x = CancelScheduledRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[123]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8810,7 +9505,7 @@ func (x *CancelScheduledRequest) String() string {
 func (*CancelScheduledRequest) ProtoMessage() {}
 
 func (x *CancelScheduledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[123]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8823,7 +9518,7 @@ func (x *CancelScheduledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelScheduledRequest.ProtoReflect.Descriptor instead.
 func (*CancelScheduledRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{123}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *CancelScheduledRequest) GetScheduledId() string {
@@ -8841,7 +9536,7 @@ type CancelScheduledResponse struct {
 
 func (x *CancelScheduledResponse) Reset() {
 	*x = CancelScheduledResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[124]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8853,7 +9548,7 @@ func (x *CancelScheduledResponse) String() string {
 func (*CancelScheduledResponse) ProtoMessage() {}
 
 func (x *CancelScheduledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[124]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8866,7 +9561,7 @@ func (x *CancelScheduledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelScheduledResponse.ProtoReflect.Descriptor instead.
 func (*CancelScheduledResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{124}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{132}
 }
 
 // A custom emoji. Texts and reactions have it as ":name:".
@@ -8883,7 +9578,7 @@ type Emoji struct {
 
 func (x *Emoji) Reset() {
 	*x = Emoji{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[125]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8895,7 +9590,7 @@ func (x *Emoji) String() string {
 func (*Emoji) ProtoMessage() {}
 
 func (x *Emoji) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[125]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8908,7 +9603,7 @@ func (x *Emoji) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Emoji.ProtoReflect.Descriptor instead.
 func (*Emoji) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{125}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Emoji) GetName() string {
@@ -8951,7 +9646,7 @@ type SetEmojiRequest struct {
 
 func (x *SetEmojiRequest) Reset() {
 	*x = SetEmojiRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[126]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8963,7 +9658,7 @@ func (x *SetEmojiRequest) String() string {
 func (*SetEmojiRequest) ProtoMessage() {}
 
 func (x *SetEmojiRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[126]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8976,7 +9671,7 @@ func (x *SetEmojiRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmojiRequest.ProtoReflect.Descriptor instead.
 func (*SetEmojiRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{126}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *SetEmojiRequest) GetName() string {
@@ -9009,7 +9704,7 @@ type SetEmojiResponse struct {
 
 func (x *SetEmojiResponse) Reset() {
 	*x = SetEmojiResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[127]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9021,7 +9716,7 @@ func (x *SetEmojiResponse) String() string {
 func (*SetEmojiResponse) ProtoMessage() {}
 
 func (x *SetEmojiResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[127]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9034,7 +9729,7 @@ func (x *SetEmojiResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmojiResponse.ProtoReflect.Descriptor instead.
 func (*SetEmojiResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{127}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *SetEmojiResponse) GetEmoji() *Emoji {
@@ -9053,7 +9748,7 @@ type DeleteEmojiRequest struct {
 
 func (x *DeleteEmojiRequest) Reset() {
 	*x = DeleteEmojiRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[128]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9065,7 +9760,7 @@ func (x *DeleteEmojiRequest) String() string {
 func (*DeleteEmojiRequest) ProtoMessage() {}
 
 func (x *DeleteEmojiRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[128]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9078,7 +9773,7 @@ func (x *DeleteEmojiRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteEmojiRequest.ProtoReflect.Descriptor instead.
 func (*DeleteEmojiRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{128}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *DeleteEmojiRequest) GetName() string {
@@ -9096,7 +9791,7 @@ type DeleteEmojiResponse struct {
 
 func (x *DeleteEmojiResponse) Reset() {
 	*x = DeleteEmojiResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[129]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9108,7 +9803,7 @@ func (x *DeleteEmojiResponse) String() string {
 func (*DeleteEmojiResponse) ProtoMessage() {}
 
 func (x *DeleteEmojiResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[129]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9121,7 +9816,7 @@ func (x *DeleteEmojiResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteEmojiResponse.ProtoReflect.Descriptor instead.
 func (*DeleteEmojiResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{129}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{137}
 }
 
 type ListEmojiRequest struct {
@@ -9136,7 +9831,7 @@ type ListEmojiRequest struct {
 
 func (x *ListEmojiRequest) Reset() {
 	*x = ListEmojiRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[130]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9148,7 +9843,7 @@ func (x *ListEmojiRequest) String() string {
 func (*ListEmojiRequest) ProtoMessage() {}
 
 func (x *ListEmojiRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[130]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9161,7 +9856,7 @@ func (x *ListEmojiRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEmojiRequest.ProtoReflect.Descriptor instead.
 func (*ListEmojiRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{130}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *ListEmojiRequest) GetAfterName() string {
@@ -9202,7 +9897,7 @@ type ListEmojiResponse struct {
 
 func (x *ListEmojiResponse) Reset() {
 	*x = ListEmojiResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[131]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9214,7 +9909,7 @@ func (x *ListEmojiResponse) String() string {
 func (*ListEmojiResponse) ProtoMessage() {}
 
 func (x *ListEmojiResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[131]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9227,7 +9922,7 @@ func (x *ListEmojiResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEmojiResponse.ProtoReflect.Descriptor instead.
 func (*ListEmojiResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{131}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *ListEmojiResponse) GetEmoji() []*Emoji {
@@ -9253,7 +9948,7 @@ type GetEmojiRequest struct {
 
 func (x *GetEmojiRequest) Reset() {
 	*x = GetEmojiRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[132]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9265,7 +9960,7 @@ func (x *GetEmojiRequest) String() string {
 func (*GetEmojiRequest) ProtoMessage() {}
 
 func (x *GetEmojiRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[132]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9278,7 +9973,7 @@ func (x *GetEmojiRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetEmojiRequest.ProtoReflect.Descriptor instead.
 func (*GetEmojiRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{132}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *GetEmojiRequest) GetName() string {
@@ -9299,7 +9994,7 @@ type GetEmojiResponse struct {
 
 func (x *GetEmojiResponse) Reset() {
 	*x = GetEmojiResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[133]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9311,7 +10006,7 @@ func (x *GetEmojiResponse) String() string {
 func (*GetEmojiResponse) ProtoMessage() {}
 
 func (x *GetEmojiResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[133]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9324,7 +10019,7 @@ func (x *GetEmojiResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetEmojiResponse.ProtoReflect.Descriptor instead.
 func (*GetEmojiResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{133}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *GetEmojiResponse) GetImage() []byte {
@@ -9362,7 +10057,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
-	"\acreated\x18\x03 \x01(\bR\acreated\"\xa2\x05\n" +
+	"\acreated\x18\x03 \x01(\bR\acreated\"\xab\x06\n" +
 	"\x12SendMessageRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1b\n" +
@@ -9382,7 +10077,11 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\fis_streaming\x18\x0e \x01(\bR\visStreaming\x122\n" +
 	"\x15about_thread_sequence\x18\x0f \x01(\x04R\x13aboutThreadSequence\x12+\n" +
 	"\x11replaced_sequence\x18\x10 \x01(\x04R\x10replacedSequence\x12%\n" +
-	"\x0eerases_earlier\x18\x11 \x01(\bR\rerasesEarlier\"}\n" +
+	"\x0eerases_earlier\x18\x11 \x01(\bR\rerasesEarlier\x12J\n" +
+	"\bmetadata\x18\x12 \x03(\v2..raftogram.v1.SendMessageRequest.MetadataEntryR\bmetadata\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"}\n" +
 	"\tMentioned\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x1f\n" +
 	"\vis_everyone\x18\x02 \x01(\bR\n" +
@@ -9415,16 +10114,32 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\bmessages\x18\x01 \x03(\v2\x1b.raftogram.v1.StoredMessageR\bmessages\x12\x19\n" +
 	"\bhas_more\x18\x02 \x01(\bR\ahasMore\x12+\n" +
 	"\x10scanned_sequence\x18\x03 \x01(\x04H\x00R\x0fscannedSequenceB\x06\n" +
-	"\x04scan\"\x94\x01\n" +
+	"\x04scan\"\xc9\x01\n" +
 	"\x10SubscribeRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12%\n" +
 	"\x0eafter_sequence\x18\x02 \x01(\x04R\rafterSequence\x12\x1b\n" +
 	"\tlive_only\x18\x03 \x01(\bR\bliveOnly\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\x04 \x01(\tR\tclusterId\"I\n" +
+	"cluster_id\x18\x04 \x01(\tR\tclusterId\x12\x1a\n" +
+	"\bpresence\x18\x05 \x01(\bR\bpresence\x12\x17\n" +
+	"\auser_id\x18\x06 \x01(\tR\x06userId\"\xe1\x01\n" +
 	"\x0eSubscribeChunk\x127\n" +
-	"\bmessages\x18\x01 \x03(\v2\x1b.raftogram.v1.StoredMessageR\bmessages\"\xac\b\n" +
+	"\bmessages\x18\x01 \x03(\v2\x1b.raftogram.v1.StoredMessageR\bmessages\x128\n" +
+	"\bpresence\x18\x02 \x01(\v2\x1c.raftogram.v1.PresenceChangeR\bpresence\x12.\n" +
+	"\asignals\x18\x03 \x03(\v2\x14.raftogram.v1.SignalR\asignals\x12,\n" +
+	"\x05reads\x18\x04 \x03(\v2\x16.raftogram.v1.ReadMarkR\x05reads\"R\n" +
+	"\x0ePresenceChange\x12\x16\n" +
+	"\x06joined\x18\x01 \x03(\tR\x06joined\x12\x12\n" +
+	"\x04left\x18\x02 \x03(\tR\x04left\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\rR\x05count\"I\n" +
+	"\x06Signal\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\"?\n" +
+	"\bReadMark\x12\x17\n" +
+	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\"\xb0\t\n" +
 	"\rStoredMessage\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1b\n" +
 	"\tauthor_id\x18\x02 \x01(\tR\bauthorId\x12\x18\n" +
@@ -9453,7 +10168,11 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\ris_stream_end\x18\x15 \x01(\bH\tR\visStreamEnd\x124\n" +
 	"\x15about_thread_sequence\x18\x16 \x01(\x04H\n" +
 	"R\x13aboutThreadSequence\x12#\n" +
-	"\fis_rewritten\x18\x17 \x01(\bH\vR\visRewrittenB\b\n" +
+	"\fis_rewritten\x18\x17 \x01(\bH\vR\visRewritten\x12E\n" +
+	"\bmetadata\x18\x18 \x03(\v2).raftogram.v1.StoredMessage.MetadataEntryR\bmetadata\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\b\n" +
 	"\x06sourceB\b\n" +
 	"\x06senderB\n" +
 	"\n" +
@@ -9632,7 +10351,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x06DIRECT\x10\x02\"d\n" +
 	"\x14ListChannelsResponse\x121\n" +
 	"\bchannels\x18\x01 \x03(\v2\x15.raftogram.v1.ChannelR\bchannels\x12\x19\n" +
-	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\x8a\x06\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\xec\a\n" +
 	"\aChannel\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
@@ -9664,13 +10383,22 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"has_guests\x18\x13 \x01(\bH\x03R\thasGuests\x12\x1d\n" +
 	"\tformer_id\x18\x14 \x01(\tH\x04R\bformerId\x12 \n" +
-	"\vpermissions\x18\x15 \x03(\tR\vpermissionsB\n" +
+	"\vpermissions\x18\x15 \x03(\tR\vpermissions\x12?\n" +
+	"\bmetadata\x18\x16 \x03(\v2#.raftogram.v1.Channel.MetadataEntryR\bmetadata\x12#\n" +
+	"\fshares_reads\x18\x17 \x01(\bH\x05R\vsharesReads\x12$\n" +
+	"\rhas_end_users\x18\x18 \x01(\bH\x06R\vhasEndUsers\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
 	"\n" +
 	"\bactivityB\a\n" +
 	"\x05rulesB\t\n" +
 	"\amanagerB\b\n" +
 	"\x06guestsB\b\n" +
-	"\x06former\"\xdd\x02\n" +
+	"\x06formerB\n" +
+	"\n" +
+	"\breceiptsB\v\n" +
+	"\tend_users\"\xdd\x02\n" +
 	"\rChannelPolicy\x12:\n" +
 	"\aposting\x18\x01 \x01(\x0e2 .raftogram.v1.ChannelPolicy.RuleR\aposting\x12<\n" +
 	"\breplying\x18\x02 \x01(\x0e2 .raftogram.v1.ChannelPolicy.RuleR\breplying\x12Q\n" +
@@ -9711,7 +10439,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\bchannels\x18\x01 \x03(\v2\x1c.raftogram.v1.TrashedChannelR\bchannels\x12\x19\n" +
 	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"B\n" +
 	"\x0fChannelResponse\x12/\n" +
-	"\achannel\x18\x01 \x01(\v2\x15.raftogram.v1.ChannelR\achannel\"\xed\x01\n" +
+	"\achannel\x18\x01 \x01(\v2\x15.raftogram.v1.ChannelR\achannel\"\xa2\x03\n" +
 	"\x1bCreatePrivateChannelRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1d\n" +
@@ -9720,7 +10448,12 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\ahistory\x18\x04 \x01(\x0e2\x15.raftogram.v1.HistoryR\ahistory\x125\n" +
 	"\tretention\x18\x05 \x01(\v2\x17.raftogram.v1.RetentionR\tretention\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x06 \x01(\tR\trequestId\".\n" +
+	"request_id\x18\x06 \x01(\tR\trequestId\x12S\n" +
+	"\bmetadata\x18\a \x03(\v27.raftogram.v1.CreatePrivateChannelRequest.MetadataEntryR\bmetadata\x12!\n" +
+	"\fshares_reads\x18\b \x01(\bR\vsharesReads\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\".\n" +
 	"\x11OpenDirectRequest\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\"_\n" +
 	"\x12OpenDirectResponse\x12/\n" +
@@ -9739,11 +10472,13 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\"\n" +
 	"\rafter_user_id\x18\x02 \x01(\tR\vafterUserId\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\"j\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\"\x9c\x01\n" +
 	"\rChannelMember\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x19\n" +
 	"\bis_owner\x18\x02 \x01(\bR\aisOwner\x12%\n" +
-	"\x0efirst_sequence\x18\x03 \x01(\x04R\rfirstSequence\"n\n" +
+	"\x0efirst_sequence\x18\x03 \x01(\x04R\rfirstSequence\x12%\n" +
+	"\rread_sequence\x18\x04 \x01(\x04H\x00R\freadSequenceB\t\n" +
+	"\areceipt\"n\n" +
 	"\x1aListChannelMembersResponse\x125\n" +
 	"\amembers\x18\x01 \x03(\v2\x1b.raftogram.v1.ChannelMemberR\amembers\x12\x19\n" +
 	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"P\n" +
@@ -9754,7 +10489,38 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x0fSetTopicRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x14\n" +
-	"\x05topic\x18\x02 \x01(\tR\x05topic\"\xd9\x01\n" +
+	"\x05topic\x18\x02 \x01(\tR\x05topic\"\xca\x01\n" +
+	"\x19SetChannelMetadataRequest\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x01 \x01(\tR\tchannelId\x12Q\n" +
+	"\bmetadata\x18\x02 \x03(\v25.raftogram.v1.SetChannelMetadataRequest.MetadataEntryR\bmetadata\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc2\x02\n" +
+	"\x18ListConversationsRequest\x12\x14\n" +
+	"\x05limit\x18\x01 \x01(\rR\x05limit\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\x12\x1f\n" +
+	"\vunread_only\x18\x03 \x01(\bR\n" +
+	"unreadOnly\x12P\n" +
+	"\bmetadata\x18\x04 \x03(\v24.raftogram.v1.ListConversationsRequest.MetadataEntryR\bmetadata\x12\x1b\n" +
+	"\treader_id\x18\x05 \x01(\tR\breaderId\x12$\n" +
+	"\x0eend_users_only\x18\x06 \x01(\bR\fendUsersOnly\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x81\x01\n" +
+	"\vLastMessage\x125\n" +
+	"\amessage\x18\x01 \x01(\v2\x1b.raftogram.v1.StoredMessageR\amessage\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1d\n" +
+	"\teditor_id\x18\x03 \x01(\tH\x00R\beditorIdB\b\n" +
+	"\x06editor\"\xae\x01\n" +
+	"\fConversation\x12/\n" +
+	"\achannel\x18\x01 \x01(\v2\x15.raftogram.v1.ChannelR\achannel\x12<\n" +
+	"\flast_message\x18\x02 \x01(\v2\x19.raftogram.v1.LastMessageR\vlastMessage\x12/\n" +
+	"\x06unread\x18\x03 \x01(\v2\x17.raftogram.v1.UnreadRowR\x06unread\"\x85\x01\n" +
+	"\x19ListConversationsResponse\x12@\n" +
+	"\rconversations\x18\x01 \x03(\v2\x1a.raftogram.v1.ConversationR\rconversations\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x83\x02\n" +
 	"\x14WatchChannelsRequest\x12\x1b\n" +
 	"\treader_id\x18\x01 \x01(\tR\breaderId\x12\x16\n" +
 	"\x06prefix\x18\x02 \x01(\tR\x06prefix\x12\x1f\n" +
@@ -9764,7 +10530,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"badgesOnly\x12\x1f\n" +
 	"\vwith_hidden\x18\x05 \x01(\bR\n" +
 	"withHidden\x12)\n" +
-	"\x10with_permissions\x18\x06 \x01(\bR\x0fwithPermissions\"\xdc\x01\n" +
+	"\x10with_permissions\x18\x06 \x01(\bR\x0fwithPermissions\x12(\n" +
+	"\x10defers_end_users\x18\a \x01(\bR\x0edefersEndUsers\"\xdc\x01\n" +
 	"\rChannelChange\x12/\n" +
 	"\achannel\x18\x01 \x01(\v2\x15.raftogram.v1.ChannelR\achannel\x12/\n" +
 	"\x06unread\x18\x02 \x01(\v2\x17.raftogram.v1.UnreadRowR\x06unread\x12\x17\n" +
@@ -10078,7 +10845,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\aHistory\x12\a\n" +
 	"\x03ALL\x10\x00\x12\x0e\n" +
 	"\n" +
-	"SINCE_JOIN\x10\x012\xa8*\n" +
+	"SINCE_JOIN\x10\x012\xf1+\n" +
 	"\tMessenger\x12X\n" +
 	"\rCreateChannel\x12\".raftogram.v1.CreateChannelRequest\x1a#.raftogram.v1.CreateChannelResponse\x12R\n" +
 	"\vSendMessage\x12 .raftogram.v1.SendMessageRequest\x1a!.raftogram.v1.SendMessageResponse\x12U\n" +
@@ -10105,7 +10872,9 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x13RemoveChannelMember\x12(.raftogram.v1.RemoveChannelMemberRequest\x1a).raftogram.v1.RemoveChannelMemberResponse\x12l\n" +
 	"\x12ListChannelMembers\x12'.raftogram.v1.ListChannelMembersRequest\x1a(.raftogram.v1.ListChannelMembersResponse\"\x03\x90\x02\x01\x12V\n" +
 	"\x0fSetChannelOwner\x12$.raftogram.v1.SetChannelOwnerRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12H\n" +
-	"\bSetTopic\x12\x1d.raftogram.v1.SetTopicRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12Z\n" +
+	"\bSetTopic\x12\x1d.raftogram.v1.SetTopicRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12\\\n" +
+	"\x12SetChannelMetadata\x12'.raftogram.v1.SetChannelMetadataRequest\x1a\x1d.raftogram.v1.ChannelResponse\x12i\n" +
+	"\x11ListConversations\x12&.raftogram.v1.ListConversationsRequest\x1a'.raftogram.v1.ListConversationsResponse\"\x03\x90\x02\x01\x12Z\n" +
 	"\rWatchChannels\x12\".raftogram.v1.WatchChannelsRequest\x1a#.raftogram.v1.WatchChannelsResponse0\x01\x12S\n" +
 	"\vJoinChannel\x12 .raftogram.v1.JoinChannelRequest\x1a\x1d.raftogram.v1.ChannelResponse\"\x03\x90\x02\x02\x12U\n" +
 	"\fLeaveChannel\x12!.raftogram.v1.LeaveChannelRequest\x1a\x1d.raftogram.v1.ChannelResponse\"\x03\x90\x02\x02\x12l\n" +
@@ -10163,7 +10932,7 @@ func file_raftogram_v1_messaging_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_messaging_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 134)
+var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 148)
 var file_raftogram_v1_messaging_proto_goTypes = []any{
 	(MessageKind)(0),                      // 0: raftogram.v1.MessageKind
 	(History)(0),                          // 1: raftogram.v1.History
@@ -10185,323 +10954,355 @@ var file_raftogram_v1_messaging_proto_goTypes = []any{
 	(*ReadHistoryResponse)(nil),           // 17: raftogram.v1.ReadHistoryResponse
 	(*SubscribeRequest)(nil),              // 18: raftogram.v1.SubscribeRequest
 	(*SubscribeChunk)(nil),                // 19: raftogram.v1.SubscribeChunk
-	(*StoredMessage)(nil),                 // 20: raftogram.v1.StoredMessage
-	(*Button)(nil),                        // 21: raftogram.v1.Button
-	(*Interaction)(nil),                   // 22: raftogram.v1.Interaction
-	(*Command)(nil),                       // 23: raftogram.v1.Command
-	(*SetCommandsRequest)(nil),            // 24: raftogram.v1.SetCommandsRequest
-	(*SetCommandsResponse)(nil),           // 25: raftogram.v1.SetCommandsResponse
-	(*ListCommandsRequest)(nil),           // 26: raftogram.v1.ListCommandsRequest
-	(*AppList)(nil),                       // 27: raftogram.v1.AppList
-	(*ListCommandsResponse)(nil),          // 28: raftogram.v1.ListCommandsResponse
-	(*RunCommandRequest)(nil),             // 29: raftogram.v1.RunCommandRequest
-	(*PressButtonRequest)(nil),            // 30: raftogram.v1.PressButtonRequest
-	(*InteractionResponse)(nil),           // 31: raftogram.v1.InteractionResponse
-	(*GetInteractionRequest)(nil),         // 32: raftogram.v1.GetInteractionRequest
-	(*GetInteractionResponse)(nil),        // 33: raftogram.v1.GetInteractionResponse
-	(*File)(nil),                          // 34: raftogram.v1.File
-	(*UploadFileRequest)(nil),             // 35: raftogram.v1.UploadFileRequest
-	(*DiscardUploadRequest)(nil),          // 36: raftogram.v1.DiscardUploadRequest
-	(*DiscardUploadResponse)(nil),         // 37: raftogram.v1.DiscardUploadResponse
-	(*ListFileUsageRequest)(nil),          // 38: raftogram.v1.ListFileUsageRequest
-	(*FileUsage)(nil),                     // 39: raftogram.v1.FileUsage
-	(*ListFileUsageResponse)(nil),         // 40: raftogram.v1.ListFileUsageResponse
-	(*DeleteUserFilesRequest)(nil),        // 41: raftogram.v1.DeleteUserFilesRequest
-	(*DeleteUserFilesResponse)(nil),       // 42: raftogram.v1.DeleteUserFilesResponse
-	(*DownloadFileRequest)(nil),           // 43: raftogram.v1.DownloadFileRequest
-	(*DownloadFileResponse)(nil),          // 44: raftogram.v1.DownloadFileResponse
-	(*SearchMessagesRequest)(nil),         // 45: raftogram.v1.SearchMessagesRequest
-	(*SearchHit)(nil),                     // 46: raftogram.v1.SearchHit
-	(*SearchMessagesResponse)(nil),        // 47: raftogram.v1.SearchMessagesResponse
-	(*ListChannelsRequest)(nil),           // 48: raftogram.v1.ListChannelsRequest
-	(*ListChannelsResponse)(nil),          // 49: raftogram.v1.ListChannelsResponse
-	(*Channel)(nil),                       // 50: raftogram.v1.Channel
-	(*ChannelPolicy)(nil),                 // 51: raftogram.v1.ChannelPolicy
-	(*SetChannelPolicyRequest)(nil),       // 52: raftogram.v1.SetChannelPolicyRequest
-	(*MakeChannelPrivateRequest)(nil),     // 53: raftogram.v1.MakeChannelPrivateRequest
-	(*TrashChannelRequest)(nil),           // 54: raftogram.v1.TrashChannelRequest
-	(*TrashChannelResponse)(nil),          // 55: raftogram.v1.TrashChannelResponse
-	(*RestoreChannelRequest)(nil),         // 56: raftogram.v1.RestoreChannelRequest
-	(*ListTrashRequest)(nil),              // 57: raftogram.v1.ListTrashRequest
-	(*TrashedChannel)(nil),                // 58: raftogram.v1.TrashedChannel
-	(*ListTrashResponse)(nil),             // 59: raftogram.v1.ListTrashResponse
-	(*ChannelResponse)(nil),               // 60: raftogram.v1.ChannelResponse
-	(*CreatePrivateChannelRequest)(nil),   // 61: raftogram.v1.CreatePrivateChannelRequest
-	(*OpenDirectRequest)(nil),             // 62: raftogram.v1.OpenDirectRequest
-	(*OpenDirectResponse)(nil),            // 63: raftogram.v1.OpenDirectResponse
-	(*AddChannelMembersRequest)(nil),      // 64: raftogram.v1.AddChannelMembersRequest
-	(*RemoveChannelMemberRequest)(nil),    // 65: raftogram.v1.RemoveChannelMemberRequest
-	(*RemoveChannelMemberResponse)(nil),   // 66: raftogram.v1.RemoveChannelMemberResponse
-	(*ListChannelMembersRequest)(nil),     // 67: raftogram.v1.ListChannelMembersRequest
-	(*ChannelMember)(nil),                 // 68: raftogram.v1.ChannelMember
-	(*ListChannelMembersResponse)(nil),    // 69: raftogram.v1.ListChannelMembersResponse
-	(*SetChannelOwnerRequest)(nil),        // 70: raftogram.v1.SetChannelOwnerRequest
-	(*SetTopicRequest)(nil),               // 71: raftogram.v1.SetTopicRequest
-	(*WatchChannelsRequest)(nil),          // 72: raftogram.v1.WatchChannelsRequest
-	(*ChannelChange)(nil),                 // 73: raftogram.v1.ChannelChange
-	(*WatchChannelsResponse)(nil),         // 74: raftogram.v1.WatchChannelsResponse
-	(*Retention)(nil),                     // 75: raftogram.v1.Retention
-	(*UpdateChannelRequest)(nil),          // 76: raftogram.v1.UpdateChannelRequest
-	(*UpdateChannelResponse)(nil),         // 77: raftogram.v1.UpdateChannelResponse
-	(*PurgeChannelRequest)(nil),           // 78: raftogram.v1.PurgeChannelRequest
-	(*PurgeChannelResponse)(nil),          // 79: raftogram.v1.PurgeChannelResponse
-	(*DeleteChannelRequest)(nil),          // 80: raftogram.v1.DeleteChannelRequest
-	(*DeleteChannelResponse)(nil),         // 81: raftogram.v1.DeleteChannelResponse
-	(*GetPresenceRequest)(nil),            // 82: raftogram.v1.GetPresenceRequest
-	(*GetPresenceResponse)(nil),           // 83: raftogram.v1.GetPresenceResponse
-	(*SendSignalRequest)(nil),             // 84: raftogram.v1.SendSignalRequest
-	(*SendSignalResponse)(nil),            // 85: raftogram.v1.SendSignalResponse
-	(*ReadRelatedRequest)(nil),            // 86: raftogram.v1.ReadRelatedRequest
-	(*ReadRelatedResponse)(nil),           // 87: raftogram.v1.ReadRelatedResponse
-	(*ReadRepliesRequest)(nil),            // 88: raftogram.v1.ReadRepliesRequest
-	(*ReadRepliesResponse)(nil),           // 89: raftogram.v1.ReadRepliesResponse
-	(*MarkReadRequest)(nil),               // 90: raftogram.v1.MarkReadRequest
-	(*MarkReadResponse)(nil),              // 91: raftogram.v1.MarkReadResponse
-	(*ListUnreadRequest)(nil),             // 92: raftogram.v1.ListUnreadRequest
-	(*ListUnreadResponse)(nil),            // 93: raftogram.v1.ListUnreadResponse
-	(*UnreadRow)(nil),                     // 94: raftogram.v1.UnreadRow
-	(*JoinChannelRequest)(nil),            // 95: raftogram.v1.JoinChannelRequest
-	(*LeaveChannelRequest)(nil),           // 96: raftogram.v1.LeaveChannelRequest
-	(*SetChannelSettingsRequest)(nil),     // 97: raftogram.v1.SetChannelSettingsRequest
-	(*SetChannelSettingsResponse)(nil),    // 98: raftogram.v1.SetChannelSettingsResponse
-	(*SetChannelDefaultRequest)(nil),      // 99: raftogram.v1.SetChannelDefaultRequest
-	(*ArchiveChannelRequest)(nil),         // 100: raftogram.v1.ArchiveChannelRequest
-	(*ReadThreadRequest)(nil),             // 101: raftogram.v1.ReadThreadRequest
-	(*ReadThreadResponse)(nil),            // 102: raftogram.v1.ReadThreadResponse
-	(*GetThreadsRequest)(nil),             // 103: raftogram.v1.GetThreadsRequest
-	(*Thread)(nil),                        // 104: raftogram.v1.Thread
-	(*GetThreadsResponse)(nil),            // 105: raftogram.v1.GetThreadsResponse
-	(*ListThreadsRequest)(nil),            // 106: raftogram.v1.ListThreadsRequest
-	(*FollowedThread)(nil),                // 107: raftogram.v1.FollowedThread
-	(*ListThreadsResponse)(nil),           // 108: raftogram.v1.ListThreadsResponse
-	(*FollowThreadRequest)(nil),           // 109: raftogram.v1.FollowThreadRequest
-	(*FollowThreadResponse)(nil),          // 110: raftogram.v1.FollowThreadResponse
-	(*ListInboxRequest)(nil),              // 111: raftogram.v1.ListInboxRequest
-	(*InboxItem)(nil),                     // 112: raftogram.v1.InboxItem
-	(*ListInboxResponse)(nil),             // 113: raftogram.v1.ListInboxResponse
-	(*SetPinnedRequest)(nil),              // 114: raftogram.v1.SetPinnedRequest
-	(*SetPinnedResponse)(nil),             // 115: raftogram.v1.SetPinnedResponse
-	(*ListPinsRequest)(nil),               // 116: raftogram.v1.ListPinsRequest
-	(*Pin)(nil),                           // 117: raftogram.v1.Pin
-	(*ListPinsResponse)(nil),              // 118: raftogram.v1.ListPinsResponse
-	(*SetPreferenceRequest)(nil),          // 119: raftogram.v1.SetPreferenceRequest
-	(*SetPreferenceResponse)(nil),         // 120: raftogram.v1.SetPreferenceResponse
-	(*ListPreferencesRequest)(nil),        // 121: raftogram.v1.ListPreferencesRequest
-	(*Preference)(nil),                    // 122: raftogram.v1.Preference
-	(*ListPreferencesResponse)(nil),       // 123: raftogram.v1.ListPreferencesResponse
-	(*NotLeader)(nil),                     // 124: raftogram.v1.NotLeader
-	(*Scheduled)(nil),                     // 125: raftogram.v1.Scheduled
-	(*ScheduleMessageRequest)(nil),        // 126: raftogram.v1.ScheduleMessageRequest
-	(*ScheduleMessageResponse)(nil),       // 127: raftogram.v1.ScheduleMessageResponse
-	(*ListScheduledRequest)(nil),          // 128: raftogram.v1.ListScheduledRequest
-	(*ListScheduledResponse)(nil),         // 129: raftogram.v1.ListScheduledResponse
-	(*CancelScheduledRequest)(nil),        // 130: raftogram.v1.CancelScheduledRequest
-	(*CancelScheduledResponse)(nil),       // 131: raftogram.v1.CancelScheduledResponse
-	(*Emoji)(nil),                         // 132: raftogram.v1.Emoji
-	(*SetEmojiRequest)(nil),               // 133: raftogram.v1.SetEmojiRequest
-	(*SetEmojiResponse)(nil),              // 134: raftogram.v1.SetEmojiResponse
-	(*DeleteEmojiRequest)(nil),            // 135: raftogram.v1.DeleteEmojiRequest
-	(*DeleteEmojiResponse)(nil),           // 136: raftogram.v1.DeleteEmojiResponse
-	(*ListEmojiRequest)(nil),              // 137: raftogram.v1.ListEmojiRequest
-	(*ListEmojiResponse)(nil),             // 138: raftogram.v1.ListEmojiResponse
-	(*GetEmojiRequest)(nil),               // 139: raftogram.v1.GetEmojiRequest
-	(*GetEmojiResponse)(nil),              // 140: raftogram.v1.GetEmojiResponse
+	(*PresenceChange)(nil),                // 20: raftogram.v1.PresenceChange
+	(*Signal)(nil),                        // 21: raftogram.v1.Signal
+	(*ReadMark)(nil),                      // 22: raftogram.v1.ReadMark
+	(*StoredMessage)(nil),                 // 23: raftogram.v1.StoredMessage
+	(*Button)(nil),                        // 24: raftogram.v1.Button
+	(*Interaction)(nil),                   // 25: raftogram.v1.Interaction
+	(*Command)(nil),                       // 26: raftogram.v1.Command
+	(*SetCommandsRequest)(nil),            // 27: raftogram.v1.SetCommandsRequest
+	(*SetCommandsResponse)(nil),           // 28: raftogram.v1.SetCommandsResponse
+	(*ListCommandsRequest)(nil),           // 29: raftogram.v1.ListCommandsRequest
+	(*AppList)(nil),                       // 30: raftogram.v1.AppList
+	(*ListCommandsResponse)(nil),          // 31: raftogram.v1.ListCommandsResponse
+	(*RunCommandRequest)(nil),             // 32: raftogram.v1.RunCommandRequest
+	(*PressButtonRequest)(nil),            // 33: raftogram.v1.PressButtonRequest
+	(*InteractionResponse)(nil),           // 34: raftogram.v1.InteractionResponse
+	(*GetInteractionRequest)(nil),         // 35: raftogram.v1.GetInteractionRequest
+	(*GetInteractionResponse)(nil),        // 36: raftogram.v1.GetInteractionResponse
+	(*File)(nil),                          // 37: raftogram.v1.File
+	(*UploadFileRequest)(nil),             // 38: raftogram.v1.UploadFileRequest
+	(*DiscardUploadRequest)(nil),          // 39: raftogram.v1.DiscardUploadRequest
+	(*DiscardUploadResponse)(nil),         // 40: raftogram.v1.DiscardUploadResponse
+	(*ListFileUsageRequest)(nil),          // 41: raftogram.v1.ListFileUsageRequest
+	(*FileUsage)(nil),                     // 42: raftogram.v1.FileUsage
+	(*ListFileUsageResponse)(nil),         // 43: raftogram.v1.ListFileUsageResponse
+	(*DeleteUserFilesRequest)(nil),        // 44: raftogram.v1.DeleteUserFilesRequest
+	(*DeleteUserFilesResponse)(nil),       // 45: raftogram.v1.DeleteUserFilesResponse
+	(*DownloadFileRequest)(nil),           // 46: raftogram.v1.DownloadFileRequest
+	(*DownloadFileResponse)(nil),          // 47: raftogram.v1.DownloadFileResponse
+	(*SearchMessagesRequest)(nil),         // 48: raftogram.v1.SearchMessagesRequest
+	(*SearchHit)(nil),                     // 49: raftogram.v1.SearchHit
+	(*SearchMessagesResponse)(nil),        // 50: raftogram.v1.SearchMessagesResponse
+	(*ListChannelsRequest)(nil),           // 51: raftogram.v1.ListChannelsRequest
+	(*ListChannelsResponse)(nil),          // 52: raftogram.v1.ListChannelsResponse
+	(*Channel)(nil),                       // 53: raftogram.v1.Channel
+	(*ChannelPolicy)(nil),                 // 54: raftogram.v1.ChannelPolicy
+	(*SetChannelPolicyRequest)(nil),       // 55: raftogram.v1.SetChannelPolicyRequest
+	(*MakeChannelPrivateRequest)(nil),     // 56: raftogram.v1.MakeChannelPrivateRequest
+	(*TrashChannelRequest)(nil),           // 57: raftogram.v1.TrashChannelRequest
+	(*TrashChannelResponse)(nil),          // 58: raftogram.v1.TrashChannelResponse
+	(*RestoreChannelRequest)(nil),         // 59: raftogram.v1.RestoreChannelRequest
+	(*ListTrashRequest)(nil),              // 60: raftogram.v1.ListTrashRequest
+	(*TrashedChannel)(nil),                // 61: raftogram.v1.TrashedChannel
+	(*ListTrashResponse)(nil),             // 62: raftogram.v1.ListTrashResponse
+	(*ChannelResponse)(nil),               // 63: raftogram.v1.ChannelResponse
+	(*CreatePrivateChannelRequest)(nil),   // 64: raftogram.v1.CreatePrivateChannelRequest
+	(*OpenDirectRequest)(nil),             // 65: raftogram.v1.OpenDirectRequest
+	(*OpenDirectResponse)(nil),            // 66: raftogram.v1.OpenDirectResponse
+	(*AddChannelMembersRequest)(nil),      // 67: raftogram.v1.AddChannelMembersRequest
+	(*RemoveChannelMemberRequest)(nil),    // 68: raftogram.v1.RemoveChannelMemberRequest
+	(*RemoveChannelMemberResponse)(nil),   // 69: raftogram.v1.RemoveChannelMemberResponse
+	(*ListChannelMembersRequest)(nil),     // 70: raftogram.v1.ListChannelMembersRequest
+	(*ChannelMember)(nil),                 // 71: raftogram.v1.ChannelMember
+	(*ListChannelMembersResponse)(nil),    // 72: raftogram.v1.ListChannelMembersResponse
+	(*SetChannelOwnerRequest)(nil),        // 73: raftogram.v1.SetChannelOwnerRequest
+	(*SetTopicRequest)(nil),               // 74: raftogram.v1.SetTopicRequest
+	(*SetChannelMetadataRequest)(nil),     // 75: raftogram.v1.SetChannelMetadataRequest
+	(*ListConversationsRequest)(nil),      // 76: raftogram.v1.ListConversationsRequest
+	(*LastMessage)(nil),                   // 77: raftogram.v1.LastMessage
+	(*Conversation)(nil),                  // 78: raftogram.v1.Conversation
+	(*ListConversationsResponse)(nil),     // 79: raftogram.v1.ListConversationsResponse
+	(*WatchChannelsRequest)(nil),          // 80: raftogram.v1.WatchChannelsRequest
+	(*ChannelChange)(nil),                 // 81: raftogram.v1.ChannelChange
+	(*WatchChannelsResponse)(nil),         // 82: raftogram.v1.WatchChannelsResponse
+	(*Retention)(nil),                     // 83: raftogram.v1.Retention
+	(*UpdateChannelRequest)(nil),          // 84: raftogram.v1.UpdateChannelRequest
+	(*UpdateChannelResponse)(nil),         // 85: raftogram.v1.UpdateChannelResponse
+	(*PurgeChannelRequest)(nil),           // 86: raftogram.v1.PurgeChannelRequest
+	(*PurgeChannelResponse)(nil),          // 87: raftogram.v1.PurgeChannelResponse
+	(*DeleteChannelRequest)(nil),          // 88: raftogram.v1.DeleteChannelRequest
+	(*DeleteChannelResponse)(nil),         // 89: raftogram.v1.DeleteChannelResponse
+	(*GetPresenceRequest)(nil),            // 90: raftogram.v1.GetPresenceRequest
+	(*GetPresenceResponse)(nil),           // 91: raftogram.v1.GetPresenceResponse
+	(*SendSignalRequest)(nil),             // 92: raftogram.v1.SendSignalRequest
+	(*SendSignalResponse)(nil),            // 93: raftogram.v1.SendSignalResponse
+	(*ReadRelatedRequest)(nil),            // 94: raftogram.v1.ReadRelatedRequest
+	(*ReadRelatedResponse)(nil),           // 95: raftogram.v1.ReadRelatedResponse
+	(*ReadRepliesRequest)(nil),            // 96: raftogram.v1.ReadRepliesRequest
+	(*ReadRepliesResponse)(nil),           // 97: raftogram.v1.ReadRepliesResponse
+	(*MarkReadRequest)(nil),               // 98: raftogram.v1.MarkReadRequest
+	(*MarkReadResponse)(nil),              // 99: raftogram.v1.MarkReadResponse
+	(*ListUnreadRequest)(nil),             // 100: raftogram.v1.ListUnreadRequest
+	(*ListUnreadResponse)(nil),            // 101: raftogram.v1.ListUnreadResponse
+	(*UnreadRow)(nil),                     // 102: raftogram.v1.UnreadRow
+	(*JoinChannelRequest)(nil),            // 103: raftogram.v1.JoinChannelRequest
+	(*LeaveChannelRequest)(nil),           // 104: raftogram.v1.LeaveChannelRequest
+	(*SetChannelSettingsRequest)(nil),     // 105: raftogram.v1.SetChannelSettingsRequest
+	(*SetChannelSettingsResponse)(nil),    // 106: raftogram.v1.SetChannelSettingsResponse
+	(*SetChannelDefaultRequest)(nil),      // 107: raftogram.v1.SetChannelDefaultRequest
+	(*ArchiveChannelRequest)(nil),         // 108: raftogram.v1.ArchiveChannelRequest
+	(*ReadThreadRequest)(nil),             // 109: raftogram.v1.ReadThreadRequest
+	(*ReadThreadResponse)(nil),            // 110: raftogram.v1.ReadThreadResponse
+	(*GetThreadsRequest)(nil),             // 111: raftogram.v1.GetThreadsRequest
+	(*Thread)(nil),                        // 112: raftogram.v1.Thread
+	(*GetThreadsResponse)(nil),            // 113: raftogram.v1.GetThreadsResponse
+	(*ListThreadsRequest)(nil),            // 114: raftogram.v1.ListThreadsRequest
+	(*FollowedThread)(nil),                // 115: raftogram.v1.FollowedThread
+	(*ListThreadsResponse)(nil),           // 116: raftogram.v1.ListThreadsResponse
+	(*FollowThreadRequest)(nil),           // 117: raftogram.v1.FollowThreadRequest
+	(*FollowThreadResponse)(nil),          // 118: raftogram.v1.FollowThreadResponse
+	(*ListInboxRequest)(nil),              // 119: raftogram.v1.ListInboxRequest
+	(*InboxItem)(nil),                     // 120: raftogram.v1.InboxItem
+	(*ListInboxResponse)(nil),             // 121: raftogram.v1.ListInboxResponse
+	(*SetPinnedRequest)(nil),              // 122: raftogram.v1.SetPinnedRequest
+	(*SetPinnedResponse)(nil),             // 123: raftogram.v1.SetPinnedResponse
+	(*ListPinsRequest)(nil),               // 124: raftogram.v1.ListPinsRequest
+	(*Pin)(nil),                           // 125: raftogram.v1.Pin
+	(*ListPinsResponse)(nil),              // 126: raftogram.v1.ListPinsResponse
+	(*SetPreferenceRequest)(nil),          // 127: raftogram.v1.SetPreferenceRequest
+	(*SetPreferenceResponse)(nil),         // 128: raftogram.v1.SetPreferenceResponse
+	(*ListPreferencesRequest)(nil),        // 129: raftogram.v1.ListPreferencesRequest
+	(*Preference)(nil),                    // 130: raftogram.v1.Preference
+	(*ListPreferencesResponse)(nil),       // 131: raftogram.v1.ListPreferencesResponse
+	(*NotLeader)(nil),                     // 132: raftogram.v1.NotLeader
+	(*Scheduled)(nil),                     // 133: raftogram.v1.Scheduled
+	(*ScheduleMessageRequest)(nil),        // 134: raftogram.v1.ScheduleMessageRequest
+	(*ScheduleMessageResponse)(nil),       // 135: raftogram.v1.ScheduleMessageResponse
+	(*ListScheduledRequest)(nil),          // 136: raftogram.v1.ListScheduledRequest
+	(*ListScheduledResponse)(nil),         // 137: raftogram.v1.ListScheduledResponse
+	(*CancelScheduledRequest)(nil),        // 138: raftogram.v1.CancelScheduledRequest
+	(*CancelScheduledResponse)(nil),       // 139: raftogram.v1.CancelScheduledResponse
+	(*Emoji)(nil),                         // 140: raftogram.v1.Emoji
+	(*SetEmojiRequest)(nil),               // 141: raftogram.v1.SetEmojiRequest
+	(*SetEmojiResponse)(nil),              // 142: raftogram.v1.SetEmojiResponse
+	(*DeleteEmojiRequest)(nil),            // 143: raftogram.v1.DeleteEmojiRequest
+	(*DeleteEmojiResponse)(nil),           // 144: raftogram.v1.DeleteEmojiResponse
+	(*ListEmojiRequest)(nil),              // 145: raftogram.v1.ListEmojiRequest
+	(*ListEmojiResponse)(nil),             // 146: raftogram.v1.ListEmojiResponse
+	(*GetEmojiRequest)(nil),               // 147: raftogram.v1.GetEmojiRequest
+	(*GetEmojiResponse)(nil),              // 148: raftogram.v1.GetEmojiResponse
+	nil,                                   // 149: raftogram.v1.SendMessageRequest.MetadataEntry
+	nil,                                   // 150: raftogram.v1.StoredMessage.MetadataEntry
+	nil,                                   // 151: raftogram.v1.Channel.MetadataEntry
+	nil,                                   // 152: raftogram.v1.CreatePrivateChannelRequest.MetadataEntry
+	nil,                                   // 153: raftogram.v1.SetChannelMetadataRequest.MetadataEntry
+	nil,                                   // 154: raftogram.v1.ListConversationsRequest.MetadataEntry
 }
 var file_raftogram_v1_messaging_proto_depIdxs = []int32{
-	75,  // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	83,  // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
 	0,   // 1: raftogram.v1.SendMessageRequest.kind:type_name -> raftogram.v1.MessageKind
 	10,  // 2: raftogram.v1.SendMessageRequest.mentioned:type_name -> raftogram.v1.Mentioned
-	21,  // 3: raftogram.v1.SendMessageRequest.buttons:type_name -> raftogram.v1.Button
-	9,   // 4: raftogram.v1.SendMessagesRequest.messages:type_name -> raftogram.v1.SendMessageRequest
-	11,  // 5: raftogram.v1.SendMessagesResponse.results:type_name -> raftogram.v1.SendMessageResponse
-	9,   // 6: raftogram.v1.PublishRequest.messages:type_name -> raftogram.v1.SendMessageRequest
-	11,  // 7: raftogram.v1.PublishResponse.results:type_name -> raftogram.v1.SendMessageResponse
-	20,  // 8: raftogram.v1.ReadHistoryResponse.messages:type_name -> raftogram.v1.StoredMessage
-	20,  // 9: raftogram.v1.SubscribeChunk.messages:type_name -> raftogram.v1.StoredMessage
-	0,   // 10: raftogram.v1.StoredMessage.kind:type_name -> raftogram.v1.MessageKind
-	34,  // 11: raftogram.v1.StoredMessage.files:type_name -> raftogram.v1.File
-	10,  // 12: raftogram.v1.StoredMessage.mentioned:type_name -> raftogram.v1.Mentioned
-	21,  // 13: raftogram.v1.StoredMessage.buttons:type_name -> raftogram.v1.Button
-	22,  // 14: raftogram.v1.StoredMessage.interaction:type_name -> raftogram.v1.Interaction
-	2,   // 15: raftogram.v1.Button.style:type_name -> raftogram.v1.Button.Style
-	23,  // 16: raftogram.v1.SetCommandsRequest.commands:type_name -> raftogram.v1.Command
-	23,  // 17: raftogram.v1.ListCommandsResponse.commands:type_name -> raftogram.v1.Command
-	27,  // 18: raftogram.v1.ListCommandsResponse.apps:type_name -> raftogram.v1.AppList
-	39,  // 19: raftogram.v1.ListFileUsageResponse.users:type_name -> raftogram.v1.FileUsage
-	34,  // 20: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
-	20,  // 21: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
-	46,  // 22: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
-	3,   // 23: raftogram.v1.ListChannelsRequest.kinds:type_name -> raftogram.v1.ListChannelsRequest.Kind
-	50,  // 24: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
-	75,  // 25: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
-	51,  // 26: raftogram.v1.Channel.policy:type_name -> raftogram.v1.ChannelPolicy
-	4,   // 27: raftogram.v1.ChannelPolicy.posting:type_name -> raftogram.v1.ChannelPolicy.Rule
-	4,   // 28: raftogram.v1.ChannelPolicy.replying:type_name -> raftogram.v1.ChannelPolicy.Rule
-	4,   // 29: raftogram.v1.ChannelPolicy.mentioning_everyone:type_name -> raftogram.v1.ChannelPolicy.Rule
-	4,   // 30: raftogram.v1.ChannelPolicy.curating:type_name -> raftogram.v1.ChannelPolicy.Rule
-	51,  // 31: raftogram.v1.SetChannelPolicyRequest.policy:type_name -> raftogram.v1.ChannelPolicy
-	50,  // 32: raftogram.v1.TrashedChannel.channel:type_name -> raftogram.v1.Channel
-	58,  // 33: raftogram.v1.ListTrashResponse.channels:type_name -> raftogram.v1.TrashedChannel
-	50,  // 34: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
-	1,   // 35: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
-	75,  // 36: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	50,  // 37: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
-	68,  // 38: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
-	50,  // 39: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
-	94,  // 40: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
-	73,  // 41: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
-	75,  // 42: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	50,  // 43: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
-	20,  // 44: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
-	20,  // 45: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
-	94,  // 46: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
-	5,   // 47: raftogram.v1.UnreadRow.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
-	5,   // 48: raftogram.v1.SetChannelSettingsRequest.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
-	20,  // 49: raftogram.v1.ReadThreadResponse.messages:type_name -> raftogram.v1.StoredMessage
-	104, // 50: raftogram.v1.GetThreadsResponse.threads:type_name -> raftogram.v1.Thread
-	20,  // 51: raftogram.v1.FollowedThread.root:type_name -> raftogram.v1.StoredMessage
-	104, // 52: raftogram.v1.FollowedThread.thread:type_name -> raftogram.v1.Thread
-	107, // 53: raftogram.v1.ListThreadsResponse.threads:type_name -> raftogram.v1.FollowedThread
-	20,  // 54: raftogram.v1.InboxItem.message:type_name -> raftogram.v1.StoredMessage
-	6,   // 55: raftogram.v1.InboxItem.reason:type_name -> raftogram.v1.InboxItem.Reason
-	112, // 56: raftogram.v1.ListInboxResponse.items:type_name -> raftogram.v1.InboxItem
-	20,  // 57: raftogram.v1.Pin.message:type_name -> raftogram.v1.StoredMessage
-	117, // 58: raftogram.v1.ListPinsResponse.pins:type_name -> raftogram.v1.Pin
-	122, // 59: raftogram.v1.ListPreferencesResponse.preferences:type_name -> raftogram.v1.Preference
-	9,   // 60: raftogram.v1.Scheduled.message:type_name -> raftogram.v1.SendMessageRequest
-	9,   // 61: raftogram.v1.ScheduleMessageRequest.message:type_name -> raftogram.v1.SendMessageRequest
-	125, // 62: raftogram.v1.ScheduleMessageResponse.scheduled:type_name -> raftogram.v1.Scheduled
-	125, // 63: raftogram.v1.ListScheduledResponse.scheduled:type_name -> raftogram.v1.Scheduled
-	34,  // 64: raftogram.v1.ListScheduledResponse.files:type_name -> raftogram.v1.File
-	132, // 65: raftogram.v1.SetEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
-	132, // 66: raftogram.v1.ListEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
-	7,   // 67: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
-	9,   // 68: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
-	12,  // 69: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
-	14,  // 70: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
-	16,  // 71: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
-	48,  // 72: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
-	18,  // 73: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
-	86,  // 74: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
-	88,  // 75: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
-	90,  // 76: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
-	92,  // 77: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
-	82,  // 78: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
-	84,  // 79: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
-	76,  // 80: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
-	78,  // 81: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
-	80,  // 82: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
-	61,  // 83: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
-	62,  // 84: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
-	64,  // 85: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
-	65,  // 86: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
-	67,  // 87: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
-	70,  // 88: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
-	71,  // 89: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
-	72,  // 90: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
-	95,  // 91: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
-	96,  // 92: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
-	97,  // 93: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
-	99,  // 94: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
-	100, // 95: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
-	52,  // 96: raftogram.v1.Messenger.SetChannelPolicy:input_type -> raftogram.v1.SetChannelPolicyRequest
-	53,  // 97: raftogram.v1.Messenger.MakeChannelPrivate:input_type -> raftogram.v1.MakeChannelPrivateRequest
-	54,  // 98: raftogram.v1.Messenger.TrashChannel:input_type -> raftogram.v1.TrashChannelRequest
-	56,  // 99: raftogram.v1.Messenger.RestoreChannel:input_type -> raftogram.v1.RestoreChannelRequest
-	57,  // 100: raftogram.v1.Messenger.ListTrash:input_type -> raftogram.v1.ListTrashRequest
-	101, // 101: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
-	103, // 102: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
-	106, // 103: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
-	109, // 104: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
-	111, // 105: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
-	114, // 106: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
-	116, // 107: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
-	119, // 108: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
-	121, // 109: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
-	35,  // 110: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
-	36,  // 111: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
-	43,  // 112: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
-	38,  // 113: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
-	41,  // 114: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
-	45,  // 115: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
-	24,  // 116: raftogram.v1.Messenger.SetCommands:input_type -> raftogram.v1.SetCommandsRequest
-	26,  // 117: raftogram.v1.Messenger.ListCommands:input_type -> raftogram.v1.ListCommandsRequest
-	29,  // 118: raftogram.v1.Messenger.RunCommand:input_type -> raftogram.v1.RunCommandRequest
-	30,  // 119: raftogram.v1.Messenger.PressButton:input_type -> raftogram.v1.PressButtonRequest
-	32,  // 120: raftogram.v1.Messenger.GetInteraction:input_type -> raftogram.v1.GetInteractionRequest
-	126, // 121: raftogram.v1.Messenger.ScheduleMessage:input_type -> raftogram.v1.ScheduleMessageRequest
-	128, // 122: raftogram.v1.Messenger.ListScheduled:input_type -> raftogram.v1.ListScheduledRequest
-	130, // 123: raftogram.v1.Messenger.CancelScheduled:input_type -> raftogram.v1.CancelScheduledRequest
-	133, // 124: raftogram.v1.Messenger.SetEmoji:input_type -> raftogram.v1.SetEmojiRequest
-	135, // 125: raftogram.v1.Messenger.DeleteEmoji:input_type -> raftogram.v1.DeleteEmojiRequest
-	137, // 126: raftogram.v1.Messenger.ListEmoji:input_type -> raftogram.v1.ListEmojiRequest
-	139, // 127: raftogram.v1.Messenger.GetEmoji:input_type -> raftogram.v1.GetEmojiRequest
-	8,   // 128: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
-	11,  // 129: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
-	13,  // 130: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
-	15,  // 131: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
-	17,  // 132: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
-	49,  // 133: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
-	19,  // 134: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
-	87,  // 135: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
-	89,  // 136: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
-	91,  // 137: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
-	93,  // 138: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
-	83,  // 139: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
-	85,  // 140: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
-	77,  // 141: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
-	79,  // 142: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
-	81,  // 143: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
-	60,  // 144: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
-	63,  // 145: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
-	60,  // 146: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
-	66,  // 147: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
-	69,  // 148: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
-	60,  // 149: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
-	60,  // 150: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
-	74,  // 151: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
-	60,  // 152: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
-	60,  // 153: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
-	98,  // 154: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
-	60,  // 155: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
-	60,  // 156: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
-	60,  // 157: raftogram.v1.Messenger.SetChannelPolicy:output_type -> raftogram.v1.ChannelResponse
-	60,  // 158: raftogram.v1.Messenger.MakeChannelPrivate:output_type -> raftogram.v1.ChannelResponse
-	55,  // 159: raftogram.v1.Messenger.TrashChannel:output_type -> raftogram.v1.TrashChannelResponse
-	60,  // 160: raftogram.v1.Messenger.RestoreChannel:output_type -> raftogram.v1.ChannelResponse
-	59,  // 161: raftogram.v1.Messenger.ListTrash:output_type -> raftogram.v1.ListTrashResponse
-	102, // 162: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
-	105, // 163: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
-	108, // 164: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
-	110, // 165: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
-	113, // 166: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
-	115, // 167: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
-	118, // 168: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
-	120, // 169: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
-	123, // 170: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
-	34,  // 171: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
-	37,  // 172: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
-	44,  // 173: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
-	40,  // 174: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
-	42,  // 175: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
-	47,  // 176: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
-	25,  // 177: raftogram.v1.Messenger.SetCommands:output_type -> raftogram.v1.SetCommandsResponse
-	28,  // 178: raftogram.v1.Messenger.ListCommands:output_type -> raftogram.v1.ListCommandsResponse
-	31,  // 179: raftogram.v1.Messenger.RunCommand:output_type -> raftogram.v1.InteractionResponse
-	31,  // 180: raftogram.v1.Messenger.PressButton:output_type -> raftogram.v1.InteractionResponse
-	33,  // 181: raftogram.v1.Messenger.GetInteraction:output_type -> raftogram.v1.GetInteractionResponse
-	127, // 182: raftogram.v1.Messenger.ScheduleMessage:output_type -> raftogram.v1.ScheduleMessageResponse
-	129, // 183: raftogram.v1.Messenger.ListScheduled:output_type -> raftogram.v1.ListScheduledResponse
-	131, // 184: raftogram.v1.Messenger.CancelScheduled:output_type -> raftogram.v1.CancelScheduledResponse
-	134, // 185: raftogram.v1.Messenger.SetEmoji:output_type -> raftogram.v1.SetEmojiResponse
-	136, // 186: raftogram.v1.Messenger.DeleteEmoji:output_type -> raftogram.v1.DeleteEmojiResponse
-	138, // 187: raftogram.v1.Messenger.ListEmoji:output_type -> raftogram.v1.ListEmojiResponse
-	140, // 188: raftogram.v1.Messenger.GetEmoji:output_type -> raftogram.v1.GetEmojiResponse
-	128, // [128:189] is the sub-list for method output_type
-	67,  // [67:128] is the sub-list for method input_type
-	67,  // [67:67] is the sub-list for extension type_name
-	67,  // [67:67] is the sub-list for extension extendee
-	0,   // [0:67] is the sub-list for field type_name
+	24,  // 3: raftogram.v1.SendMessageRequest.buttons:type_name -> raftogram.v1.Button
+	149, // 4: raftogram.v1.SendMessageRequest.metadata:type_name -> raftogram.v1.SendMessageRequest.MetadataEntry
+	9,   // 5: raftogram.v1.SendMessagesRequest.messages:type_name -> raftogram.v1.SendMessageRequest
+	11,  // 6: raftogram.v1.SendMessagesResponse.results:type_name -> raftogram.v1.SendMessageResponse
+	9,   // 7: raftogram.v1.PublishRequest.messages:type_name -> raftogram.v1.SendMessageRequest
+	11,  // 8: raftogram.v1.PublishResponse.results:type_name -> raftogram.v1.SendMessageResponse
+	23,  // 9: raftogram.v1.ReadHistoryResponse.messages:type_name -> raftogram.v1.StoredMessage
+	23,  // 10: raftogram.v1.SubscribeChunk.messages:type_name -> raftogram.v1.StoredMessage
+	20,  // 11: raftogram.v1.SubscribeChunk.presence:type_name -> raftogram.v1.PresenceChange
+	21,  // 12: raftogram.v1.SubscribeChunk.signals:type_name -> raftogram.v1.Signal
+	22,  // 13: raftogram.v1.SubscribeChunk.reads:type_name -> raftogram.v1.ReadMark
+	0,   // 14: raftogram.v1.StoredMessage.kind:type_name -> raftogram.v1.MessageKind
+	37,  // 15: raftogram.v1.StoredMessage.files:type_name -> raftogram.v1.File
+	10,  // 16: raftogram.v1.StoredMessage.mentioned:type_name -> raftogram.v1.Mentioned
+	24,  // 17: raftogram.v1.StoredMessage.buttons:type_name -> raftogram.v1.Button
+	25,  // 18: raftogram.v1.StoredMessage.interaction:type_name -> raftogram.v1.Interaction
+	150, // 19: raftogram.v1.StoredMessage.metadata:type_name -> raftogram.v1.StoredMessage.MetadataEntry
+	2,   // 20: raftogram.v1.Button.style:type_name -> raftogram.v1.Button.Style
+	26,  // 21: raftogram.v1.SetCommandsRequest.commands:type_name -> raftogram.v1.Command
+	26,  // 22: raftogram.v1.ListCommandsResponse.commands:type_name -> raftogram.v1.Command
+	30,  // 23: raftogram.v1.ListCommandsResponse.apps:type_name -> raftogram.v1.AppList
+	42,  // 24: raftogram.v1.ListFileUsageResponse.users:type_name -> raftogram.v1.FileUsage
+	37,  // 25: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
+	23,  // 26: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
+	49,  // 27: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
+	3,   // 28: raftogram.v1.ListChannelsRequest.kinds:type_name -> raftogram.v1.ListChannelsRequest.Kind
+	53,  // 29: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
+	83,  // 30: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
+	54,  // 31: raftogram.v1.Channel.policy:type_name -> raftogram.v1.ChannelPolicy
+	151, // 32: raftogram.v1.Channel.metadata:type_name -> raftogram.v1.Channel.MetadataEntry
+	4,   // 33: raftogram.v1.ChannelPolicy.posting:type_name -> raftogram.v1.ChannelPolicy.Rule
+	4,   // 34: raftogram.v1.ChannelPolicy.replying:type_name -> raftogram.v1.ChannelPolicy.Rule
+	4,   // 35: raftogram.v1.ChannelPolicy.mentioning_everyone:type_name -> raftogram.v1.ChannelPolicy.Rule
+	4,   // 36: raftogram.v1.ChannelPolicy.curating:type_name -> raftogram.v1.ChannelPolicy.Rule
+	54,  // 37: raftogram.v1.SetChannelPolicyRequest.policy:type_name -> raftogram.v1.ChannelPolicy
+	53,  // 38: raftogram.v1.TrashedChannel.channel:type_name -> raftogram.v1.Channel
+	61,  // 39: raftogram.v1.ListTrashResponse.channels:type_name -> raftogram.v1.TrashedChannel
+	53,  // 40: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
+	1,   // 41: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
+	83,  // 42: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	152, // 43: raftogram.v1.CreatePrivateChannelRequest.metadata:type_name -> raftogram.v1.CreatePrivateChannelRequest.MetadataEntry
+	53,  // 44: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
+	71,  // 45: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
+	153, // 46: raftogram.v1.SetChannelMetadataRequest.metadata:type_name -> raftogram.v1.SetChannelMetadataRequest.MetadataEntry
+	154, // 47: raftogram.v1.ListConversationsRequest.metadata:type_name -> raftogram.v1.ListConversationsRequest.MetadataEntry
+	23,  // 48: raftogram.v1.LastMessage.message:type_name -> raftogram.v1.StoredMessage
+	53,  // 49: raftogram.v1.Conversation.channel:type_name -> raftogram.v1.Channel
+	77,  // 50: raftogram.v1.Conversation.last_message:type_name -> raftogram.v1.LastMessage
+	102, // 51: raftogram.v1.Conversation.unread:type_name -> raftogram.v1.UnreadRow
+	78,  // 52: raftogram.v1.ListConversationsResponse.conversations:type_name -> raftogram.v1.Conversation
+	53,  // 53: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
+	102, // 54: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
+	81,  // 55: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
+	83,  // 56: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	53,  // 57: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
+	23,  // 58: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
+	23,  // 59: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
+	102, // 60: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
+	5,   // 61: raftogram.v1.UnreadRow.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
+	5,   // 62: raftogram.v1.SetChannelSettingsRequest.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
+	23,  // 63: raftogram.v1.ReadThreadResponse.messages:type_name -> raftogram.v1.StoredMessage
+	112, // 64: raftogram.v1.GetThreadsResponse.threads:type_name -> raftogram.v1.Thread
+	23,  // 65: raftogram.v1.FollowedThread.root:type_name -> raftogram.v1.StoredMessage
+	112, // 66: raftogram.v1.FollowedThread.thread:type_name -> raftogram.v1.Thread
+	115, // 67: raftogram.v1.ListThreadsResponse.threads:type_name -> raftogram.v1.FollowedThread
+	23,  // 68: raftogram.v1.InboxItem.message:type_name -> raftogram.v1.StoredMessage
+	6,   // 69: raftogram.v1.InboxItem.reason:type_name -> raftogram.v1.InboxItem.Reason
+	120, // 70: raftogram.v1.ListInboxResponse.items:type_name -> raftogram.v1.InboxItem
+	23,  // 71: raftogram.v1.Pin.message:type_name -> raftogram.v1.StoredMessage
+	125, // 72: raftogram.v1.ListPinsResponse.pins:type_name -> raftogram.v1.Pin
+	130, // 73: raftogram.v1.ListPreferencesResponse.preferences:type_name -> raftogram.v1.Preference
+	9,   // 74: raftogram.v1.Scheduled.message:type_name -> raftogram.v1.SendMessageRequest
+	9,   // 75: raftogram.v1.ScheduleMessageRequest.message:type_name -> raftogram.v1.SendMessageRequest
+	133, // 76: raftogram.v1.ScheduleMessageResponse.scheduled:type_name -> raftogram.v1.Scheduled
+	133, // 77: raftogram.v1.ListScheduledResponse.scheduled:type_name -> raftogram.v1.Scheduled
+	37,  // 78: raftogram.v1.ListScheduledResponse.files:type_name -> raftogram.v1.File
+	140, // 79: raftogram.v1.SetEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
+	140, // 80: raftogram.v1.ListEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
+	7,   // 81: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
+	9,   // 82: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
+	12,  // 83: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
+	14,  // 84: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
+	16,  // 85: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
+	51,  // 86: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
+	18,  // 87: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
+	94,  // 88: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
+	96,  // 89: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
+	98,  // 90: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
+	100, // 91: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
+	90,  // 92: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
+	92,  // 93: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
+	84,  // 94: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
+	86,  // 95: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
+	88,  // 96: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
+	64,  // 97: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
+	65,  // 98: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
+	67,  // 99: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
+	68,  // 100: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
+	70,  // 101: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
+	73,  // 102: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
+	74,  // 103: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
+	75,  // 104: raftogram.v1.Messenger.SetChannelMetadata:input_type -> raftogram.v1.SetChannelMetadataRequest
+	76,  // 105: raftogram.v1.Messenger.ListConversations:input_type -> raftogram.v1.ListConversationsRequest
+	80,  // 106: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
+	103, // 107: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
+	104, // 108: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
+	105, // 109: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
+	107, // 110: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
+	108, // 111: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
+	55,  // 112: raftogram.v1.Messenger.SetChannelPolicy:input_type -> raftogram.v1.SetChannelPolicyRequest
+	56,  // 113: raftogram.v1.Messenger.MakeChannelPrivate:input_type -> raftogram.v1.MakeChannelPrivateRequest
+	57,  // 114: raftogram.v1.Messenger.TrashChannel:input_type -> raftogram.v1.TrashChannelRequest
+	59,  // 115: raftogram.v1.Messenger.RestoreChannel:input_type -> raftogram.v1.RestoreChannelRequest
+	60,  // 116: raftogram.v1.Messenger.ListTrash:input_type -> raftogram.v1.ListTrashRequest
+	109, // 117: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
+	111, // 118: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
+	114, // 119: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
+	117, // 120: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
+	119, // 121: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
+	122, // 122: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
+	124, // 123: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
+	127, // 124: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
+	129, // 125: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
+	38,  // 126: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
+	39,  // 127: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
+	46,  // 128: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
+	41,  // 129: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
+	44,  // 130: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
+	48,  // 131: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
+	27,  // 132: raftogram.v1.Messenger.SetCommands:input_type -> raftogram.v1.SetCommandsRequest
+	29,  // 133: raftogram.v1.Messenger.ListCommands:input_type -> raftogram.v1.ListCommandsRequest
+	32,  // 134: raftogram.v1.Messenger.RunCommand:input_type -> raftogram.v1.RunCommandRequest
+	33,  // 135: raftogram.v1.Messenger.PressButton:input_type -> raftogram.v1.PressButtonRequest
+	35,  // 136: raftogram.v1.Messenger.GetInteraction:input_type -> raftogram.v1.GetInteractionRequest
+	134, // 137: raftogram.v1.Messenger.ScheduleMessage:input_type -> raftogram.v1.ScheduleMessageRequest
+	136, // 138: raftogram.v1.Messenger.ListScheduled:input_type -> raftogram.v1.ListScheduledRequest
+	138, // 139: raftogram.v1.Messenger.CancelScheduled:input_type -> raftogram.v1.CancelScheduledRequest
+	141, // 140: raftogram.v1.Messenger.SetEmoji:input_type -> raftogram.v1.SetEmojiRequest
+	143, // 141: raftogram.v1.Messenger.DeleteEmoji:input_type -> raftogram.v1.DeleteEmojiRequest
+	145, // 142: raftogram.v1.Messenger.ListEmoji:input_type -> raftogram.v1.ListEmojiRequest
+	147, // 143: raftogram.v1.Messenger.GetEmoji:input_type -> raftogram.v1.GetEmojiRequest
+	8,   // 144: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
+	11,  // 145: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
+	13,  // 146: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
+	15,  // 147: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
+	17,  // 148: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
+	52,  // 149: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
+	19,  // 150: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
+	95,  // 151: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
+	97,  // 152: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
+	99,  // 153: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
+	101, // 154: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
+	91,  // 155: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
+	93,  // 156: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
+	85,  // 157: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
+	87,  // 158: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
+	89,  // 159: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
+	63,  // 160: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
+	66,  // 161: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
+	63,  // 162: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
+	69,  // 163: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
+	72,  // 164: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
+	63,  // 165: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
+	63,  // 166: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
+	63,  // 167: raftogram.v1.Messenger.SetChannelMetadata:output_type -> raftogram.v1.ChannelResponse
+	79,  // 168: raftogram.v1.Messenger.ListConversations:output_type -> raftogram.v1.ListConversationsResponse
+	82,  // 169: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
+	63,  // 170: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
+	63,  // 171: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
+	106, // 172: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
+	63,  // 173: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
+	63,  // 174: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
+	63,  // 175: raftogram.v1.Messenger.SetChannelPolicy:output_type -> raftogram.v1.ChannelResponse
+	63,  // 176: raftogram.v1.Messenger.MakeChannelPrivate:output_type -> raftogram.v1.ChannelResponse
+	58,  // 177: raftogram.v1.Messenger.TrashChannel:output_type -> raftogram.v1.TrashChannelResponse
+	63,  // 178: raftogram.v1.Messenger.RestoreChannel:output_type -> raftogram.v1.ChannelResponse
+	62,  // 179: raftogram.v1.Messenger.ListTrash:output_type -> raftogram.v1.ListTrashResponse
+	110, // 180: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
+	113, // 181: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
+	116, // 182: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
+	118, // 183: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
+	121, // 184: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
+	123, // 185: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
+	126, // 186: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
+	128, // 187: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
+	131, // 188: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
+	37,  // 189: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
+	40,  // 190: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
+	47,  // 191: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
+	43,  // 192: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
+	45,  // 193: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
+	50,  // 194: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
+	28,  // 195: raftogram.v1.Messenger.SetCommands:output_type -> raftogram.v1.SetCommandsResponse
+	31,  // 196: raftogram.v1.Messenger.ListCommands:output_type -> raftogram.v1.ListCommandsResponse
+	34,  // 197: raftogram.v1.Messenger.RunCommand:output_type -> raftogram.v1.InteractionResponse
+	34,  // 198: raftogram.v1.Messenger.PressButton:output_type -> raftogram.v1.InteractionResponse
+	36,  // 199: raftogram.v1.Messenger.GetInteraction:output_type -> raftogram.v1.GetInteractionResponse
+	135, // 200: raftogram.v1.Messenger.ScheduleMessage:output_type -> raftogram.v1.ScheduleMessageResponse
+	137, // 201: raftogram.v1.Messenger.ListScheduled:output_type -> raftogram.v1.ListScheduledResponse
+	139, // 202: raftogram.v1.Messenger.CancelScheduled:output_type -> raftogram.v1.CancelScheduledResponse
+	142, // 203: raftogram.v1.Messenger.SetEmoji:output_type -> raftogram.v1.SetEmojiResponse
+	144, // 204: raftogram.v1.Messenger.DeleteEmoji:output_type -> raftogram.v1.DeleteEmojiResponse
+	146, // 205: raftogram.v1.Messenger.ListEmoji:output_type -> raftogram.v1.ListEmojiResponse
+	148, // 206: raftogram.v1.Messenger.GetEmoji:output_type -> raftogram.v1.GetEmojiResponse
+	144, // [144:207] is the sub-list for method output_type
+	81,  // [81:144] is the sub-list for method input_type
+	81,  // [81:81] is the sub-list for extension type_name
+	81,  // [81:81] is the sub-list for extension extendee
+	0,   // [0:81] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_messaging_proto_init() }
@@ -10512,7 +11313,7 @@ func file_raftogram_v1_messaging_proto_init() {
 	file_raftogram_v1_messaging_proto_msgTypes[10].OneofWrappers = []any{
 		(*ReadHistoryResponse_ScannedSequence)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[13].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[16].OneofWrappers = []any{
 		(*StoredMessage_IsFromHook)(nil),
 		(*StoredMessage_SenderId)(nil),
 		(*StoredMessage_Mentioned)(nil),
@@ -10527,48 +11328,56 @@ func file_raftogram_v1_messaging_proto_init() {
 		(*StoredMessage_AboutThreadSequence)(nil),
 		(*StoredMessage_IsRewritten)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[15].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[18].OneofWrappers = []any{
 		(*Interaction_ThreadSequence)(nil),
 		(*Interaction_Type)(nil),
 		(*Interaction_Details)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[21].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[24].OneofWrappers = []any{
 		(*ListCommandsResponse_Apps)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[39].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[42].OneofWrappers = []any{
 		(*SearchHit_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[40].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[43].OneofWrappers = []any{
 		(*SearchMessagesResponse_MatchedForms)(nil),
 		(*SearchMessagesResponse_IsFiltered)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[43].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[46].OneofWrappers = []any{
 		(*Channel_LastUnixMs)(nil),
 		(*Channel_Policy)(nil),
 		(*Channel_IsManager)(nil),
 		(*Channel_HasGuests)(nil),
 		(*Channel_FormerId)(nil),
+		(*Channel_SharesReads)(nil),
+		(*Channel_HasEndUsers)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[66].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[64].OneofWrappers = []any{
+		(*ChannelMember_ReadSequence)(nil),
+	}
+	file_raftogram_v1_messaging_proto_msgTypes[70].OneofWrappers = []any{
+		(*LastMessage_EditorId)(nil),
+	}
+	file_raftogram_v1_messaging_proto_msgTypes[74].OneofWrappers = []any{
 		(*ChannelChange_MovedTo)(nil),
 		(*ChannelChange_IsHidden)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[67].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[75].OneofWrappers = []any{
 		(*WatchChannelsResponse_HasRetentionChanged)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[68].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[76].OneofWrappers = []any{
 		(*Retention_ExpireNewest)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[87].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[95].OneofWrappers = []any{
 		(*UnreadRow_Mentions)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[100].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[108].OneofWrappers = []any{
 		(*FollowedThread_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[105].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[113].OneofWrappers = []any{
 		(*InboxItem_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[110].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[118].OneofWrappers = []any{
 		(*Pin_EditorId)(nil),
 	}
 	type x struct{}
@@ -10577,7 +11386,7 @@ func file_raftogram_v1_messaging_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_messaging_proto_rawDesc), len(file_raftogram_v1_messaging_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   134,
+			NumMessages:   148,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -45,6 +45,8 @@ const (
 	Messenger_ListChannelMembers_FullMethodName   = "/raftogram.v1.Messenger/ListChannelMembers"
 	Messenger_SetChannelOwner_FullMethodName      = "/raftogram.v1.Messenger/SetChannelOwner"
 	Messenger_SetTopic_FullMethodName             = "/raftogram.v1.Messenger/SetTopic"
+	Messenger_SetChannelMetadata_FullMethodName   = "/raftogram.v1.Messenger/SetChannelMetadata"
+	Messenger_ListConversations_FullMethodName    = "/raftogram.v1.Messenger/ListConversations"
 	Messenger_WatchChannels_FullMethodName        = "/raftogram.v1.Messenger/WatchChannels"
 	Messenger_JoinChannel_FullMethodName          = "/raftogram.v1.Messenger/JoinChannel"
 	Messenger_LeaveChannel_FullMethodName         = "/raftogram.v1.Messenger/LeaveChannel"
@@ -143,7 +145,8 @@ type MessengerClient interface {
 	// Finds or creates the direct channel of the caller and some people. Its members never change.
 	OpenDirect(ctx context.Context, in *OpenDirectRequest, opts ...grpc.CallOption) (*OpenDirectResponse, error)
 	// Adds people to a channel.
-	// - In a private channel, any member may add others. Each new member gets a JOINED message.
+	// - In a private channel, its owner and bots may add others. Other members need `create`, `manage` or `access` of
+	//   `conversations`. Each new member gets a JOINED message.
 	// - In a public channel, the caller needs `send`. The people join as with JoinChannel, and no message is written.
 	//   Fails with CANNOT_READ if one of them is disabled, or has no role that may read the channel.
 	// - Adding a guest to a public channel needs `read` and `manage`.
@@ -159,6 +162,12 @@ type MessengerClient interface {
 	SetChannelOwner(ctx context.Context, in *SetChannelOwnerRequest, opts ...grpc.CallOption) (*ChannelResponse, error)
 	// Sets the topic of a public or private channel.
 	SetTopic(ctx context.Context, in *SetTopicRequest, opts ...grpc.CallOption) (*ChannelResponse, error)
+	// Merges entries into a private channel's metadata. It is for the channel's owner, and for holders of
+	// `conversations: [access]`.
+	SetChannelMetadata(ctx context.Context, in *SetChannelMetadataRequest, opts ...grpc.CallOption) (*ChannelResponse, error)
+	// Lists the reader's private and direct channels that are not archived. The one with the newest message comes first,
+	// and empty ones come last.
+	ListConversations(ctx context.Context, in *ListConversationsRequest, opts ...grpc.CallOption) (*ListConversationsResponse, error)
 	// Streams every channel that the reader may read, and then each one that changes.
 	WatchChannels(ctx context.Context, in *WatchChannelsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchChannelsResponse], error)
 	// Makes the reader follow a public channel. It changes no permission, and writes no message.
@@ -494,6 +503,26 @@ func (c *messengerClient) SetTopic(ctx context.Context, in *SetTopicRequest, opt
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ChannelResponse)
 	err := c.cc.Invoke(ctx, Messenger_SetTopic_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) SetChannelMetadata(ctx context.Context, in *SetChannelMetadataRequest, opts ...grpc.CallOption) (*ChannelResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ChannelResponse)
+	err := c.cc.Invoke(ctx, Messenger_SetChannelMetadata_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) ListConversations(ctx context.Context, in *ListConversationsRequest, opts ...grpc.CallOption) (*ListConversationsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListConversationsResponse)
+	err := c.cc.Invoke(ctx, Messenger_ListConversations_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -959,7 +988,8 @@ type MessengerServer interface {
 	// Finds or creates the direct channel of the caller and some people. Its members never change.
 	OpenDirect(context.Context, *OpenDirectRequest) (*OpenDirectResponse, error)
 	// Adds people to a channel.
-	// - In a private channel, any member may add others. Each new member gets a JOINED message.
+	// - In a private channel, its owner and bots may add others. Other members need `create`, `manage` or `access` of
+	//   `conversations`. Each new member gets a JOINED message.
 	// - In a public channel, the caller needs `send`. The people join as with JoinChannel, and no message is written.
 	//   Fails with CANNOT_READ if one of them is disabled, or has no role that may read the channel.
 	// - Adding a guest to a public channel needs `read` and `manage`.
@@ -975,6 +1005,12 @@ type MessengerServer interface {
 	SetChannelOwner(context.Context, *SetChannelOwnerRequest) (*ChannelResponse, error)
 	// Sets the topic of a public or private channel.
 	SetTopic(context.Context, *SetTopicRequest) (*ChannelResponse, error)
+	// Merges entries into a private channel's metadata. It is for the channel's owner, and for holders of
+	// `conversations: [access]`.
+	SetChannelMetadata(context.Context, *SetChannelMetadataRequest) (*ChannelResponse, error)
+	// Lists the reader's private and direct channels that are not archived. The one with the newest message comes first,
+	// and empty ones come last.
+	ListConversations(context.Context, *ListConversationsRequest) (*ListConversationsResponse, error)
 	// Streams every channel that the reader may read, and then each one that changes.
 	WatchChannels(*WatchChannelsRequest, grpc.ServerStreamingServer[WatchChannelsResponse]) error
 	// Makes the reader follow a public channel. It changes no permission, and writes no message.
@@ -1142,6 +1178,12 @@ func (UnimplementedMessengerServer) SetChannelOwner(context.Context, *SetChannel
 }
 func (UnimplementedMessengerServer) SetTopic(context.Context, *SetTopicRequest) (*ChannelResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetTopic not implemented")
+}
+func (UnimplementedMessengerServer) SetChannelMetadata(context.Context, *SetChannelMetadataRequest) (*ChannelResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetChannelMetadata not implemented")
+}
+func (UnimplementedMessengerServer) ListConversations(context.Context, *ListConversationsRequest) (*ListConversationsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListConversations not implemented")
 }
 func (UnimplementedMessengerServer) WatchChannels(*WatchChannelsRequest, grpc.ServerStreamingServer[WatchChannelsResponse]) error {
 	return status.Error(codes.Unimplemented, "method WatchChannels not implemented")
@@ -1670,6 +1712,42 @@ func _Messenger_SetTopic_Handler(srv interface{}, ctx context.Context, dec func(
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(MessengerServer).SetTopic(ctx, req.(*SetTopicRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_SetChannelMetadata_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetChannelMetadataRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).SetChannelMetadata(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_SetChannelMetadata_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).SetChannelMetadata(ctx, req.(*SetChannelMetadataRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_ListConversations_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListConversationsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).ListConversations(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_ListConversations_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).ListConversations(ctx, req.(*ListConversationsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -2423,6 +2501,14 @@ var Messenger_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SetTopic",
 			Handler:    _Messenger_SetTopic_Handler,
+		},
+		{
+			MethodName: "SetChannelMetadata",
+			Handler:    _Messenger_SetChannelMetadata_Handler,
+		},
+		{
+			MethodName: "ListConversations",
+			Handler:    _Messenger_ListConversations_Handler,
 		},
 		{
 			MethodName: "JoinChannel",

@@ -90,6 +90,7 @@ enum account_flag {
      * address. The address counts as proven only with ACCOUNT_HAS_PROVEN_EMAIL. */
     ACCOUNT_NEEDS_EMAIL_PROOF = 1 << 15,
     ACCOUNT_HAS_KEPT_MESSAGES = 1 << 16, /* from format 14 on: erased, but its messages were kept */
+    ACCOUNT_IS_END_USER = 1 << 17,       /* always with ACCOUNT_IS_GUEST (end_users/end_user.h) */
 };
 
 struct account {
@@ -127,6 +128,11 @@ RECORD_TYPE(accounts_marker_record, struct bytes, void);
 static inline bool account_is_guest(const struct account *account)
 {
     return (account->flags & ACCOUNT_IS_GUEST) != 0;
+}
+
+static inline bool account_is_end_user(const struct account *account)
+{
+    return (account->flags & ACCOUNT_IS_END_USER) != 0;
 }
 
 static inline bool account_has_second_factor(const struct account *account)

@@ -53,6 +53,9 @@ enum conversation_flag {
     CONVERSATION_IS_DEFAULT = 1 << 5,
     CONVERSATION_IS_ARCHIVED_BY_MANAGE = 1 << 6, /* its creator cannot undo that */
     CONVERSATION_HAS_GUESTS = 1 << 7,            /* see guests/guest.h */
+    CONVERSATION_SHARES_READS = 1 << 8,          /* its members see each other's read marks */
+    CONVERSATION_HAS_END_USERS = 1 << 9,         /* it stays set after the last one has left */
+    CONVERSATION_HAS_METADATA = 1 << 10,         /* see metadata/metadata.h */
 };
 
 static inline bool conversation_is_key_or_none(struct bytes key)

@@ -135,7 +135,7 @@ const struct method_row profile_methods[] = {
     METHOD(SET_AVATAR, "SetAvatar", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED, set_avatar_prepare,
            accounts_respond_user, .request_size = DISPATCH_REQUEST_LARGE,
            .activity = "Changing an account"),
-    METHOD(GET_AVATAR, "GetAvatar", ANY_CALLER, 0, accounts_prepare_read, work_finish_with_outcome,
-           get_avatar_read),
+    METHOD(GET_AVATAR, "GetAvatar", ANY_CALLER, METHOD_FOR_END_USERS, accounts_prepare_read,
+           work_finish_with_outcome, get_avatar_read),
     {0},
 };

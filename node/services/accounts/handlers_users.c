@@ -603,13 +603,15 @@ static bool create_bot_event(const struct command *command, struct admin_event *
 }
 
 const struct method_row user_methods[] = {
-    METHOD(WHO_AM_I, "WhoAmI", ANY_CALLER, METHOD_BEFORE_FACTOR | METHOD_BEFORE_SIGN_ON,
-           who_am_i_prepare, who_am_i_applied, who_am_i_read),
-    METHOD(GET_USERS, "GetUsers", ANY_CALLER, METHOD_COMPRESSIBLE, get_users_prepare,
-           work_finish_with_outcome, get_users_read, .request_size = DISPATCH_REQUEST_LARGE),
+    METHOD(WHO_AM_I, "WhoAmI", ANY_CALLER,
+           METHOD_BEFORE_FACTOR | METHOD_BEFORE_SIGN_ON | METHOD_FOR_END_USERS, who_am_i_prepare,
+           who_am_i_applied, who_am_i_read),
+    METHOD(GET_USERS, "GetUsers", ANY_CALLER, METHOD_COMPRESSIBLE | METHOD_FOR_END_USERS,
+           get_users_prepare, work_finish_with_outcome, get_users_read,
+           .request_size = DISPATCH_REQUEST_LARGE),
     METHOD(LIST_USERS, "ListUsers", AUTH_USERS | AUTH_PRIVATE_CREATE,
-           METHOD_FOR_APPS | METHOD_COMPRESSIBLE, list_users_prepare, work_finish_with_outcome,
-           list_users_read),
+           METHOD_FOR_APPS | METHOD_COMPRESSIBLE | METHOD_FOR_END_USERS, list_users_prepare,
+           work_finish_with_outcome, list_users_read),
     METHOD(SUGGEST_USER_ID, "SuggestUserId", ANY_CALLER, METHOD_OPEN, suggest_user_id_prepare,
            suggest_user_id_applied),
     METHOD(CREATE_USER, "CreateUser", AUTH_USERS,

@@ -133,7 +133,7 @@ static void get_read(struct work *work)
 }
 
 const struct method_row apps_acknowledgement_methods[] = {
-    METHOD(GET_INTERACTION, "GetInteraction", AUTH_READ, 0, get_prepare, work_finish_with_outcome,
-           get_read, .action = CHANNEL_READ),
+    METHOD(GET_INTERACTION, "GetInteraction", AUTH_READ, METHOD_FOR_END_USERS, get_prepare,
+           work_finish_with_outcome, get_read, .action = CHANNEL_READ),
     {0},
 };

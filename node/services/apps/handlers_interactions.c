@@ -156,8 +156,8 @@ const struct method_row apps_interaction_methods[] = {
     METHOD(RUN_COMMAND, "RunCommand", AUTH_SEND, METHOD_WRITES | METHOD_ASKS_APP,
            run_command_prepare, interactions_respond, .action = CHANNEL_WRITE,
            .activity = "Running a command"),
-    METHOD(PRESS_BUTTON, "PressButton", AUTH_READ, METHOD_WRITES | METHOD_ASKS_APP,
-           press_button_prepare, interactions_respond, .action = CHANNEL_READ,
-           .activity = "Pressing a button"),
+    METHOD(PRESS_BUTTON, "PressButton", AUTH_READ,
+           METHOD_WRITES | METHOD_ASKS_APP | METHOD_FOR_END_USERS, press_button_prepare,
+           interactions_respond, .action = CHANNEL_READ, .activity = "Pressing a button"),
     {0},
 };

@@ -140,7 +140,7 @@ static void list_read(struct work *work)
 }
 
 const struct method_row inbox_methods[] = {
-    METHOD(LIST_INBOX, "ListInbox", AUTH_READ, METHOD_LISTS, list_prepare, work_finish_with_outcome,
-           list_read, .action = CHANNEL_READ),
+    METHOD(LIST_INBOX, "ListInbox", AUTH_READ, METHOD_LISTS | METHOD_FOR_END_USERS, list_prepare,
+           work_finish_with_outcome, list_read, .action = CHANNEL_READ),
     {0},
 };

@@ -70,7 +70,7 @@ static void list_read(struct work *work)
 const struct method_row pin_methods[] = {
     METHOD(SET_PINNED, "SetPinned", AUTH_SEND, METHOD_WRITES, set_prepare, work_respond_empty,
            .action = CHANNEL_CURATE),
-    METHOD(LIST_PINS, "ListPins", AUTH_READ, METHOD_COMPRESSIBLE, list_prepare,
-           work_finish_with_outcome, list_read, .action = CHANNEL_READ),
+    METHOD(LIST_PINS, "ListPins", AUTH_READ, METHOD_COMPRESSIBLE | METHOD_FOR_END_USERS,
+           list_prepare, work_finish_with_outcome, list_read, .action = CHANNEL_READ),
     {0},
 };

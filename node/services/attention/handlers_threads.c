@@ -83,11 +83,11 @@ static bool follow_prepare(struct work *work)
 }
 
 const struct method_row thread_methods[] = {
-    METHOD(READ_THREAD, "ReadThread", AUTH_READ, METHOD_COMPRESSIBLE, read_thread_prepare,
-           work_finish_with_outcome, read_thread_read, .action = CHANNEL_READ),
-    METHOD(GET_THREADS, "GetThreads", AUTH_READ, METHOD_COMPRESSIBLE, get_threads_prepare,
-           work_finish_with_outcome, get_threads_read, .action = CHANNEL_READ),
-    METHOD(FOLLOW_THREAD, "FollowThread", AUTH_READ, METHOD_WRITES, follow_prepare,
-           work_respond_empty, .action = CHANNEL_READ),
+    METHOD(READ_THREAD, "ReadThread", AUTH_READ, METHOD_COMPRESSIBLE | METHOD_FOR_END_USERS,
+           read_thread_prepare, work_finish_with_outcome, read_thread_read, .action = CHANNEL_READ),
+    METHOD(GET_THREADS, "GetThreads", AUTH_READ, METHOD_COMPRESSIBLE | METHOD_FOR_END_USERS,
+           get_threads_prepare, work_finish_with_outcome, get_threads_read, .action = CHANNEL_READ),
+    METHOD(FOLLOW_THREAD, "FollowThread", AUTH_READ, METHOD_WRITES | METHOD_FOR_END_USERS,
+           follow_prepare, work_respond_empty, .action = CHANNEL_READ),
     {0},
 };

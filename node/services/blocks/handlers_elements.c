@@ -144,8 +144,9 @@ static void use_element_applied(struct work *work)
 }
 
 const struct method_row blocks_element_methods[] = {
-    METHOD(USE_ELEMENT, "UseElement", AUTH_READ, METHOD_WRITES | METHOD_ASKS_APP,
-           use_element_prepare, use_element_applied, .action = CHANNEL_READ,
-           .request_size = DISPATCH_REQUEST_LARGE, .activity = "Using an app"),
+    METHOD(USE_ELEMENT, "UseElement", AUTH_READ,
+           METHOD_WRITES | METHOD_ASKS_APP | METHOD_FOR_END_USERS, use_element_prepare,
+           use_element_applied, .action = CHANNEL_READ, .request_size = DISPATCH_REQUEST_LARGE,
+           .activity = "Using an app"),
     {0},
 };

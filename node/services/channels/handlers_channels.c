@@ -410,11 +410,12 @@ const struct method_row channel_methods[] = {
            create_channel_prepare, create_channel_applied, .activity = "Creating a channel",
            .forbidden =
                "this channel id is not available: choose another"), /* said to outsiders too */
-    METHOD(LIST_CHANNELS, "ListChannels", AUTH_READ, METHOD_LISTS | METHOD_COMPRESSIBLE,
-           list_channels_prepare, work_finish_with_outcome, list_channels_read,
-           .action = CHANNEL_SEE),
+    METHOD(LIST_CHANNELS, "ListChannels", AUTH_READ,
+           METHOD_LISTS | METHOD_COMPRESSIBLE | METHOD_FOR_END_USERS, list_channels_prepare,
+           work_finish_with_outcome, list_channels_read, .action = CHANNEL_SEE),
     METHOD(WATCH_CHANNELS, "WatchChannels", AUTH_READ,
-           METHOD_STREAMS | METHOD_LISTS | METHOD_SUBSCRIBES | METHOD_COMPRESSIBLE,
+           METHOD_STREAMS | METHOD_LISTS | METHOD_SUBSCRIBES | METHOD_COMPRESSIBLE |
+               METHOD_FOR_END_USERS,
            work_refuse_unary, work_finish_with_outcome, .action = CHANNEL_READ),
     METHOD(
         UPDATE_CHANNEL, "UpdateChannel", AUTH_MANAGE | AUTH_CREATE,

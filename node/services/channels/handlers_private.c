@@ -506,7 +506,7 @@ const struct method_row private_methods[] = {
            .event = add_members_event, .activity = "Changing an account"),
     METHOD(REMOVE_CHANNEL_MEMBER, "RemoveChannelMember", AUTH_READ | AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_NAMES_OTHERS | METHOD_AUDITED | METHOD_NO_ALLOWANCE |
-               METHOD_CHANGES_MEMBERS,
+               METHOD_CHANGES_MEMBERS | METHOD_FOR_END_USERS,
            remove_member_prepare, work_respond_empty,
            .forbidden =
                "only the owner, or a holder of conversations: [manage] or [access], may remove "
@@ -524,8 +524,8 @@ const struct method_row private_methods[] = {
            .action = CHANNEL_SET_OWNER, .activity = "Changing a channel"),
     METHOD(SET_TOPIC, "SetTopic", AUTH_SEND, METHOD_WRITES, set_topic_prepare, respond_channel,
            .action = CHANNEL_CURATE),
-    METHOD(LIST_CHANNEL_MEMBERS, "ListChannelMembers", AUTH_READ, METHOD_COMPRESSIBLE,
-           list_members_prepare, .applied = work_finish_with_outcome, list_members_read,
-           .action = CHANNEL_SEE),
+    METHOD(LIST_CHANNEL_MEMBERS, "ListChannelMembers", AUTH_READ,
+           METHOD_COMPRESSIBLE | METHOD_FOR_END_USERS, list_members_prepare,
+           .applied = work_finish_with_outcome, list_members_read, .action = CHANNEL_SEE),
     {0},
 };

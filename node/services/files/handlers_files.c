@@ -312,15 +312,18 @@ static void download_read(struct work *work)
 
 const struct method_row file_methods[] = {
     METHOD(UPLOAD_FILE, "UploadFile", AUTH_SEND,
-           METHOD_WRITES | METHOD_STREAMS_BOTH | METHOD_CHANNEL_OPTIONAL | METHOD_NO_ALLOWANCE,
+           METHOD_WRITES | METHOD_STREAMS_BOTH | METHOD_CHANNEL_OPTIONAL | METHOD_NO_ALLOWANCE |
+               METHOD_FOR_END_USERS,
            upload_prepare, upload_applied, .request_size = DISPATCH_REQUEST_FILE,
            .http_hint =
                "only gRPC serves this method: over HTTP, use POST /v1/files?channel=ID&name=NAME",
            .action = CHANNEL_WRITE),
-    METHOD(DISCARD_UPLOAD, "DiscardUpload", AUTH_SEND, METHOD_WRITES | METHOD_NO_ALLOWANCE,
-           discard_prepare, discard_applied, .action = CHANNEL_WRITE),
-    METHOD(DOWNLOAD_FILE, "DownloadFile", AUTH_READ, METHOD_STREAMS | METHOD_LISTS,
-           work_prepare_read, work_finish_with_outcome, download_read,
+    METHOD(DISCARD_UPLOAD, "DiscardUpload", AUTH_SEND,
+           METHOD_WRITES | METHOD_NO_ALLOWANCE | METHOD_FOR_END_USERS, discard_prepare,
+           discard_applied, .action = CHANNEL_WRITE),
+    METHOD(DOWNLOAD_FILE, "DownloadFile", AUTH_READ,
+           METHOD_STREAMS | METHOD_LISTS | METHOD_FOR_END_USERS, work_prepare_read,
+           work_finish_with_outcome, download_read,
            .http_hint = "only gRPC serves this method: over HTTP, use GET /v1/files/FILE_ID",
            .action = CHANNEL_READ),
     {0},

@@ -442,18 +442,21 @@ static bool read_history_prepare(struct work *work)
 }
 
 const struct method_row messenger_methods[] = {
-    METHOD(SEND_MESSAGE, "SendMessage", AUTH_SEND, METHOD_WRITES, send_message_prepare,
-           send_message_applied, .action = CHANNEL_WRITE),
-    METHOD(SEND_MESSAGES, "SendMessages", AUTH_SEND, METHOD_WRITES, send_messages_prepare,
-           send_messages_applied, .request_size = DISPATCH_REQUEST_BATCH, .action = CHANNEL_WRITE),
+    METHOD(SEND_MESSAGE, "SendMessage", AUTH_SEND, METHOD_WRITES | METHOD_FOR_END_USERS,
+           send_message_prepare, send_message_applied, .action = CHANNEL_WRITE),
+    METHOD(SEND_MESSAGES, "SendMessages", AUTH_SEND, METHOD_WRITES | METHOD_FOR_END_USERS,
+           send_messages_prepare, send_messages_applied, .request_size = DISPATCH_REQUEST_BATCH,
+           .action = CHANNEL_WRITE),
     /* One frame; publish.c derives its layouts and submits it. */
-    METHOD(PUBLISH, "Publish", AUTH_SEND, METHOD_WRITES | METHOD_STREAMS_BOTH, prepare_batch,
+    METHOD(PUBLISH, "Publish", AUTH_SEND,
+           METHOD_WRITES | METHOD_STREAMS_BOTH | METHOD_FOR_END_USERS, prepare_batch,
            send_messages_applied, .request_size = DISPATCH_REQUEST_BATCH, .action = CHANNEL_WRITE),
-    METHOD(READ_HISTORY, "ReadHistory", AUTH_READ, METHOD_TEXT_ENCODING | METHOD_COMPRESSIBLE,
-           read_history_prepare, work_finish_with_outcome, read_history_read,
-           .action = CHANNEL_READ),
+    METHOD(READ_HISTORY, "ReadHistory", AUTH_READ,
+           METHOD_TEXT_ENCODING | METHOD_COMPRESSIBLE | METHOD_FOR_END_USERS, read_history_prepare,
+           work_finish_with_outcome, read_history_read, .action = CHANNEL_READ),
     METHOD(SUBSCRIBE, "Subscribe", AUTH_READ,
-           METHOD_STREAMS | METHOD_SUBSCRIBES | METHOD_TEXT_ENCODING | METHOD_COMPRESSIBLE,
+           METHOD_STREAMS | METHOD_SUBSCRIBES | METHOD_TEXT_ENCODING | METHOD_COMPRESSIBLE |
+               METHOD_FOR_END_USERS,
            work_refuse_unary, work_finish_with_outcome, .action = CHANNEL_READ),
     {0},
 };

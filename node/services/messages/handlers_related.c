@@ -143,7 +143,8 @@ static void read_related_read(struct work *work)
 }
 
 const struct method_row related_methods[] = {
-    METHOD(READ_RELATED, "ReadRelated", AUTH_READ, METHOD_COMPRESSIBLE, read_related_prepare,
-           work_finish_with_outcome, read_related_read, .action = CHANNEL_READ),
+    METHOD(READ_RELATED, "ReadRelated", AUTH_READ, METHOD_COMPRESSIBLE | METHOD_FOR_END_USERS,
+           read_related_prepare, work_finish_with_outcome, read_related_read,
+           .action = CHANNEL_READ),
     {0},
 };

@@ -298,7 +298,7 @@ static void replies_read(struct work *work)
 }
 
 const struct method_row reply_methods[] = {
-    METHOD(READ_REPLIES, "ReadReplies", AUTH_READ, METHOD_COMPRESSIBLE, replies_prepare,
-           work_finish_with_outcome, replies_read, .action = CHANNEL_READ),
+    METHOD(READ_REPLIES, "ReadReplies", AUTH_READ, METHOD_COMPRESSIBLE | METHOD_FOR_END_USERS,
+           replies_prepare, work_finish_with_outcome, replies_read, .action = CHANNEL_READ),
     {0},
 };

@@ -156,9 +156,11 @@ static void list_unread_read(struct work *work)
 }
 
 const struct method_row unread_methods[] = {
-    METHOD(MARK_READ, "MarkRead", AUTH_READ, METHOD_WRITES | METHOD_NO_ALLOWANCE, mark_read_prepare,
+    METHOD(MARK_READ, "MarkRead", AUTH_READ,
+           METHOD_WRITES | METHOD_NO_ALLOWANCE | METHOD_FOR_END_USERS, mark_read_prepare,
            mark_read_applied, .action = CHANNEL_READ),
-    METHOD(LIST_UNREAD, "ListUnread", AUTH_READ, METHOD_LISTS | METHOD_COMPRESSIBLE,
-           list_unread_prepare, work_finish_with_outcome, list_unread_read, .action = CHANNEL_READ),
+    METHOD(LIST_UNREAD, "ListUnread", AUTH_READ,
+           METHOD_LISTS | METHOD_COMPRESSIBLE | METHOD_FOR_END_USERS, list_unread_prepare,
+           work_finish_with_outcome, list_unread_read, .action = CHANNEL_READ),
     {0},
 };

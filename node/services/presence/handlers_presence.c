@@ -153,9 +153,9 @@ static void send_signal_applied(struct work *work)
 }
 
 const struct method_row presence_methods[] = {
-    METHOD(GET_PRESENCE, "GetPresence", AUTH_READ, 0, get_presence_prepare, get_presence_applied,
-           get_presence_read, .action = CHANNEL_READ),
-    METHOD(SEND_SIGNAL, "SendSignal", AUTH_SEND, METHOD_WRITES, send_signal_prepare,
-           send_signal_applied, send_signal_read, .action = CHANNEL_WRITE),
+    METHOD(GET_PRESENCE, "GetPresence", AUTH_READ, METHOD_FOR_END_USERS, get_presence_prepare,
+           get_presence_applied, get_presence_read, .action = CHANNEL_READ),
+    METHOD(SEND_SIGNAL, "SendSignal", AUTH_SEND, METHOD_WRITES | METHOD_FOR_END_USERS,
+           send_signal_prepare, send_signal_applied, send_signal_read, .action = CHANNEL_WRITE),
     {0},
 };

@@ -187,12 +187,14 @@ static bool test_prepare(struct work *work)
 }
 
 const struct method_row push_methods[] = {
-    METHOD(GET_PUSH_KEY, "GetPushKey", ANY_CALLER, METHOD_WRITES, key_prepare, key_applied),
-    METHOD(REGISTER_PUSH, "RegisterPush", ANY_CALLER, METHOD_WRITES, register_prepare,
+    METHOD(GET_PUSH_KEY, "GetPushKey", ANY_CALLER, METHOD_WRITES | METHOD_FOR_END_USERS,
+           key_prepare, key_applied),
+    METHOD(REGISTER_PUSH, "RegisterPush", ANY_CALLER, METHOD_WRITES | METHOD_FOR_END_USERS,
+           register_prepare, work_respond_empty),
+    METHOD(UNREGISTER_PUSH, "UnregisterPush", ANY_CALLER,
+           METHOD_WRITES | METHOD_NO_ALLOWANCE | METHOD_FOR_END_USERS, unregister_prepare,
            work_respond_empty),
-    METHOD(UNREGISTER_PUSH, "UnregisterPush", ANY_CALLER, METHOD_WRITES | METHOD_NO_ALLOWANCE,
-           unregister_prepare, work_respond_empty),
-    METHOD(TEST_PUSH, "TestPush", ANY_CALLER, METHOD_WRITES, test_prepare, work_respond_empty,
-           .activity = "Sending a test"),
+    METHOD(TEST_PUSH, "TestPush", ANY_CALLER, METHOD_WRITES | METHOD_FOR_END_USERS, test_prepare,
+           work_respond_empty, .activity = "Sending a test"),
     {0},
 };

@@ -373,7 +373,7 @@ static void search_read(struct work *work)
 
 const struct method_row search_methods[] = {
     METHOD(SEARCH_MESSAGES, "SearchMessages", AUTH_READ,
-           METHOD_LISTS | METHOD_NAMES_OTHERS | METHOD_CANCELLABLE, search_prepare, search_applied,
-           search_read, .action = CHANNEL_READ),
+           METHOD_LISTS | METHOD_NAMES_OTHERS | METHOD_CANCELLABLE | METHOD_FOR_END_USERS,
+           search_prepare, search_applied, search_read, .action = CHANNEL_READ),
     {0},
 };

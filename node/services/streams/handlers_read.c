@@ -136,7 +136,7 @@ static bool read_prepare(struct work *work)
 }
 
 const struct method_row stream_read_methods[] = {
-    METHOD(READ_STREAMS, "ReadStreams", AUTH_READ, 0, read_prepare, work_finish_with_outcome,
-           read_streams, .action = CHANNEL_READ),
+    METHOD(READ_STREAMS, "ReadStreams", AUTH_READ, METHOD_FOR_END_USERS, read_prepare,
+           work_finish_with_outcome, read_streams, .action = CHANNEL_READ),
     {0},
 };

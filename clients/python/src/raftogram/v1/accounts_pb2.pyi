@@ -45,6 +45,26 @@ Global___TokenKind: _TypeAlias = TokenKind  # noqa: Y015
 class User(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    @_typing.final
+    class MetadataEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.str
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.str = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     USER_ID_FIELD_NUMBER: _builtins.int
     DISPLAY_NAME_FIELD_NUMBER: _builtins.int
     IS_BOT_FIELD_NUMBER: _builtins.int
@@ -68,6 +88,9 @@ class User(_message.Message):
     IS_PROVISIONED_FIELD_NUMBER: _builtins.int
     LAST_ACTIVE_UNIX_MS_FIELD_NUMBER: _builtins.int
     NEEDS_SIGN_ON_FIELD_NUMBER: _builtins.int
+    IS_END_USER_FIELD_NUMBER: _builtins.int
+    SUBJECT_FIELD_NUMBER: _builtins.int
+    METADATA_FIELD_NUMBER: _builtins.int
     user_id: _builtins.str
     """[a-z][a-z0-9_-]{0,31}; never changes"""
     display_name: _builtins.str
@@ -102,6 +125,8 @@ class User(_message.Message):
     is_provisioned: _builtins.bool
     last_active_unix_ms: _builtins.int
     needs_sign_on: _builtins.bool
+    is_end_user: _builtins.bool
+    subject: _builtins.str
     @_builtins.property
     def roles(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """only for the user and for admins"""
@@ -109,6 +134,12 @@ class User(_message.Message):
     @_builtins.property
     def status(self) -> Global___UserStatus:
         """absent if there is none, or it has ended"""
+
+    @_builtins.property
+    def metadata(self) -> _containers.ScalarMap[_builtins.str, _builtins.str]:
+        """Of an end user. Only for those who get `subject`, and for staff who share a conversation with them. JSON leaves the
+        field out if it is empty.
+        """
 
     def __init__(
         self,
@@ -136,17 +167,24 @@ class User(_message.Message):
         is_provisioned: _builtins.bool = ...,
         last_active_unix_ms: _builtins.int = ...,
         needs_sign_on: _builtins.bool = ...,
+        is_end_user: _builtins.bool = ...,
+        subject: _builtins.str = ...,
+        metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "claim", b"claim", "is_provisioned", b"is_provisioned", "is_unclaimed", b"is_unclaimed", "language", b"language", "last_active_unix_ms", b"last_active_unix_ms", "locale", b"locale", "needs_sign_on", b"needs_sign_on", "provisioning", b"provisioning", "sign_on", b"sign_on", "status", b"status", "time_zone", b"time_zone", "zone", b"zone"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "claim", b"claim", "end_user", b"end_user", "is_end_user", b"is_end_user", "is_provisioned", b"is_provisioned", "is_unclaimed", b"is_unclaimed", "language", b"language", "last_active_unix_ms", b"last_active_unix_ms", "locale", b"locale", "login", b"login", "needs_sign_on", b"needs_sign_on", "provisioning", b"provisioning", "sign_on", b"sign_on", "status", b"status", "subject", b"subject", "time_zone", b"time_zone", "zone", b"zone"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "avatar_url", b"avatar_url", "claim", b"claim", "display_name", b"display_name", "email", b"email", "guest_until_unix_ms", b"guest_until_unix_ms", "has_second_factor", b"has_second_factor", "is_bot", b"is_bot", "is_disabled", b"is_disabled", "is_email_confirmed", b"is_email_confirmed", "is_erased", b"is_erased", "is_erasing", b"is_erasing", "is_external", b"is_external", "is_guest", b"is_guest", "is_name_shared", b"is_name_shared", "is_provisioned", b"is_provisioned", "is_unclaimed", b"is_unclaimed", "language", b"language", "last_active_unix_ms", b"last_active_unix_ms", "locale", b"locale", "needs_second_factor", b"needs_second_factor", "needs_sign_on", b"needs_sign_on", "provisioning", b"provisioning", "roles", b"roles", "sign_on", b"sign_on", "status", b"status", "time_zone", b"time_zone", "user_id", b"user_id", "zone", b"zone"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "avatar_url", b"avatar_url", "claim", b"claim", "display_name", b"display_name", "email", b"email", "end_user", b"end_user", "guest_until_unix_ms", b"guest_until_unix_ms", "has_second_factor", b"has_second_factor", "is_bot", b"is_bot", "is_disabled", b"is_disabled", "is_email_confirmed", b"is_email_confirmed", "is_end_user", b"is_end_user", "is_erased", b"is_erased", "is_erasing", b"is_erasing", "is_external", b"is_external", "is_guest", b"is_guest", "is_name_shared", b"is_name_shared", "is_provisioned", b"is_provisioned", "is_unclaimed", b"is_unclaimed", "language", b"language", "last_active_unix_ms", b"last_active_unix_ms", "locale", b"locale", "login", b"login", "metadata", b"metadata", "needs_second_factor", b"needs_second_factor", "needs_sign_on", b"needs_sign_on", "provisioning", b"provisioning", "roles", b"roles", "sign_on", b"sign_on", "status", b"status", "subject", b"subject", "time_zone", b"time_zone", "user_id", b"user_id", "zone", b"zone"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_activity: _TypeAlias = _typing.Literal["last_active_unix_ms"]  # noqa: Y015
     _WhichOneofArgType_activity: _TypeAlias = _typing.Literal["activity", b"activity"]  # noqa: Y015
     _WhichOneofReturnType_claim: _TypeAlias = _typing.Literal["is_unclaimed"]  # noqa: Y015
     _WhichOneofArgType_claim: _TypeAlias = _typing.Literal["claim", b"claim"]  # noqa: Y015
+    _WhichOneofReturnType_end_user: _TypeAlias = _typing.Literal["is_end_user"]  # noqa: Y015
+    _WhichOneofArgType_end_user: _TypeAlias = _typing.Literal["end_user", b"end_user"]  # noqa: Y015
     _WhichOneofReturnType_locale: _TypeAlias = _typing.Literal["language"]  # noqa: Y015
     _WhichOneofArgType_locale: _TypeAlias = _typing.Literal["locale", b"locale"]  # noqa: Y015
+    _WhichOneofReturnType_login: _TypeAlias = _typing.Literal["subject"]  # noqa: Y015
+    _WhichOneofArgType_login: _TypeAlias = _typing.Literal["login", b"login"]  # noqa: Y015
     _WhichOneofReturnType_provisioning: _TypeAlias = _typing.Literal["is_provisioned"]  # noqa: Y015
     _WhichOneofArgType_provisioning: _TypeAlias = _typing.Literal["provisioning", b"provisioning"]  # noqa: Y015
     _WhichOneofReturnType_sign_on: _TypeAlias = _typing.Literal["needs_sign_on"]  # noqa: Y015
@@ -158,7 +196,11 @@ class User(_message.Message):
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_claim) -> _WhichOneofReturnType_claim | None: ...
     @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_end_user) -> _WhichOneofReturnType_end_user | None: ...
+    @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_locale) -> _WhichOneofReturnType_locale | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_login) -> _WhichOneofReturnType_login | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_provisioning) -> _WhichOneofReturnType_provisioning | None: ...
     @_typing.overload
@@ -525,12 +567,16 @@ class ListUsersRequest(_message.Message):
         GUESTS: ListUsersRequest._Filter.ValueType  # 1
         UNCLAIMED: ListUsersRequest._Filter.ValueType  # 2
         DISABLED: ListUsersRequest._Filter.ValueType  # 3
+        END_USERS: ListUsersRequest._Filter.ValueType  # 4
+        """no other filter lists them; also for holders of `conversations: [access]`"""
 
     class Filter(_Filter, metaclass=_FilterEnumTypeWrapper): ...
     EVERYBODY: ListUsersRequest.Filter.ValueType  # 0
     GUESTS: ListUsersRequest.Filter.ValueType  # 1
     UNCLAIMED: ListUsersRequest.Filter.ValueType  # 2
     DISABLED: ListUsersRequest.Filter.ValueType  # 3
+    END_USERS: ListUsersRequest.Filter.ValueType  # 4
+    """no other filter lists them; also for holders of `conversations: [access]`"""
 
     PREFIX_FIELD_NUMBER: _builtins.int
     AFTER_USER_ID_FIELD_NUMBER: _builtins.int
@@ -676,6 +722,75 @@ class CreateInviteResponse(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___CreateInviteResponse: _TypeAlias = CreateInviteResponse  # noqa: Y015
+
+@_typing.final
+class SetEndUserRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    @_typing.final
+    class MetadataEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.str
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.str = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+    SUBJECT_FIELD_NUMBER: _builtins.int
+    DISPLAY_NAME_FIELD_NUMBER: _builtins.int
+    METADATA_FIELD_NUMBER: _builtins.int
+    subject: _builtins.str
+    """the `sub` of their JWTs; at most 256 bytes"""
+    display_name: _builtins.str
+    """at most 128 bytes; empty: unchanged"""
+    @_builtins.property
+    def metadata(self) -> _containers.ScalarMap[_builtins.str, _builtins.str]:
+        """Merged into what they have, and an empty value removes its key. At most 32 entries and 4 KiB may result."""
+
+    def __init__(
+        self,
+        *,
+        subject: _builtins.str = ...,
+        display_name: _builtins.str = ...,
+        metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["display_name", b"display_name", "metadata", b"metadata", "subject", b"subject"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetEndUserRequest: _TypeAlias = SetEndUserRequest  # noqa: Y015
+
+@_typing.final
+class GetEndUserRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    SUBJECT_FIELD_NUMBER: _builtins.int
+    subject: _builtins.str
+    def __init__(
+        self,
+        *,
+        subject: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["subject", b"subject"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetEndUserRequest: _TypeAlias = GetEndUserRequest  # noqa: Y015
 
 @_typing.final
 class CreateBotRequest(_message.Message):

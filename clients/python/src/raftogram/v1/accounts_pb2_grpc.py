@@ -68,6 +68,16 @@ class AccountsStub(object):
                 request_serializer=raftogram_dot_v1_dot_accounts__pb2.CreateBotRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_accounts__pb2.UserResponse.FromString,
                 )
+        self.SetEndUser = channel.unary_unary(
+                '/raftogram.v1.Accounts/SetEndUser',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.SetEndUserRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.UserResponse.FromString,
+                )
+        self.GetEndUser = channel.unary_unary(
+                '/raftogram.v1.Accounts/GetEndUser',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.GetEndUserRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.UserResponse.FromString,
+                )
         self.SetRoles = channel.unary_unary(
                 '/raftogram.v1.Accounts/SetRoles',
                 request_serializer=raftogram_dot_v1_dot_accounts__pb2.SetRolesRequest.SerializeToString,
@@ -416,6 +426,21 @@ class AccountsServicer(object):
 
     def CreateBot(self, request, context):
         """Creates a bot. A bot has no password, and uses API tokens.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def SetEndUser(self, request, context):
+        """Creates or updates the end user who logs in with the application's JWTs for a subject. Fails with USER_EXISTS if
+        the subject is an account's id, or is itself a member of a private channel.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def GetEndUser(self, request, context):
+        """Finds the end user of a JWT subject, or fails with USER_NOT_FOUND.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -905,6 +930,16 @@ def add_AccountsServicer_to_server(servicer, server):
                     request_deserializer=raftogram_dot_v1_dot_accounts__pb2.CreateBotRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_accounts__pb2.UserResponse.SerializeToString,
             ),
+            'SetEndUser': grpc.unary_unary_rpc_method_handler(
+                    servicer.SetEndUser,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.SetEndUserRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.UserResponse.SerializeToString,
+            ),
+            'GetEndUser': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetEndUser,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.GetEndUserRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.UserResponse.SerializeToString,
+            ),
             'SetRoles': grpc.unary_unary_rpc_method_handler(
                     servicer.SetRoles,
                     request_deserializer=raftogram_dot_v1_dot_accounts__pb2.SetRolesRequest.FromString,
@@ -1355,6 +1390,40 @@ class Accounts(object):
             metadata=None):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/CreateBot',
             raftogram_dot_v1_dot_accounts__pb2.CreateBotRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.UserResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def SetEndUser(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/SetEndUser',
+            raftogram_dot_v1_dot_accounts__pb2.SetEndUserRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.UserResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def GetEndUser(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/GetEndUser',
+            raftogram_dot_v1_dot_accounts__pb2.GetEndUserRequest.SerializeToString,
             raftogram_dot_v1_dot_accounts__pb2.UserResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

@@ -66,6 +66,12 @@ class AccountsStub:
     """Creates an invite, or a link that resets a password. It ends when its creator is disabled or is no longer an admin."""
     CreateBot: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.CreateBotRequest, _accounts_pb2.UserResponse]
     """Creates a bot. A bot has no password, and uses API tokens."""
+    SetEndUser: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetEndUserRequest, _accounts_pb2.UserResponse]
+    """Creates or updates the end user who logs in with the application's JWTs for a subject. Fails with USER_EXISTS if
+    the subject is an account's id, or is itself a member of a private channel.
+    """
+    GetEndUser: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.GetEndUserRequest, _accounts_pb2.UserResponse]
+    """Finds the end user of a JWT subject, or fails with USER_NOT_FOUND."""
     SetRoles: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetRolesRequest, _accounts_pb2.UserResponse]
     """Replaces an account's roles. Fails with LAST_ADMIN if no enabled admin would be left."""
     SetDisabled: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetDisabledRequest, _accounts_pb2.SetDisabledResponse]
@@ -292,6 +298,12 @@ class AccountsAsyncStub(AccountsStub):
     """Creates an invite, or a link that resets a password. It ends when its creator is disabled or is no longer an admin."""
     CreateBot: _aio.UnaryUnaryMultiCallable[_accounts_pb2.CreateBotRequest, _accounts_pb2.UserResponse]  # type: ignore[assignment]
     """Creates a bot. A bot has no password, and uses API tokens."""
+    SetEndUser: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetEndUserRequest, _accounts_pb2.UserResponse]  # type: ignore[assignment]
+    """Creates or updates the end user who logs in with the application's JWTs for a subject. Fails with USER_EXISTS if
+    the subject is an account's id, or is itself a member of a private channel.
+    """
+    GetEndUser: _aio.UnaryUnaryMultiCallable[_accounts_pb2.GetEndUserRequest, _accounts_pb2.UserResponse]  # type: ignore[assignment]
+    """Finds the end user of a JWT subject, or fails with USER_NOT_FOUND."""
     SetRoles: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetRolesRequest, _accounts_pb2.UserResponse]  # type: ignore[assignment]
     """Replaces an account's roles. Fails with LAST_ADMIN if no enabled admin would be left."""
     SetDisabled: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetDisabledRequest, _accounts_pb2.SetDisabledResponse]  # type: ignore[assignment]
@@ -575,6 +587,24 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.UserResponse, _abc.Awaitable[_accounts_pb2.UserResponse]]:
         """Creates a bot. A bot has no password, and uses API tokens."""
+
+    @_abc_1.abstractmethod
+    def SetEndUser(
+        self,
+        request: _accounts_pb2.SetEndUserRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.UserResponse, _abc.Awaitable[_accounts_pb2.UserResponse]]:
+        """Creates or updates the end user who logs in with the application's JWTs for a subject. Fails with USER_EXISTS if
+        the subject is an account's id, or is itself a member of a private channel.
+        """
+
+    @_abc_1.abstractmethod
+    def GetEndUser(
+        self,
+        request: _accounts_pb2.GetEndUserRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.UserResponse, _abc.Awaitable[_accounts_pb2.UserResponse]]:
+        """Finds the end user of a JWT subject, or fails with USER_NOT_FOUND."""
 
     @_abc_1.abstractmethod
     def SetRoles(

@@ -13,7 +13,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18raftogram/v1/hooks.proto\x12\x0craftogram.v1\"=\n\x19\x43reateIncomingHookRequest\x12\x12\n\nchannel_id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\"H\n\x1a\x43reateIncomingHookResponse\x12\x0f\n\x07hook_id\x18\x01 \x01(\t\x12\x0c\n\x04path\x18\x02 \x01(\t\x12\x0b\n\x03url\x18\x03 \x01(\t\"t\n\x19\x43reateOutgoingHookRequest\x12\x12\n\nchannel_id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0b\n\x03url\x18\x03 \x01(\t\x12(\n\x06\x66ormat\x18\x04 \x01(\x0e\x32\x18.raftogram.v1.HookFormat\"=\n\x1a\x43reateOutgoingHookResponse\x12\x0f\n\x07hook_id\x18\x01 \x01(\t\x12\x0e\n\x06secret\x18\x02 \x01(\t\"`\n\x10ListHooksRequest\x12\x12\n\nchannel_id\x18\x01 \x01(\t\x12\x15\n\rafter_hook_id\x18\x02 \x01(\t\x12\r\n\x05limit\x18\x03 \x01(\r\x12\x12\n\ncreator_id\x18\x04 \x01(\t\"\xdc\x01\n\x04Hook\x12\x0f\n\x07hook_id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x13\n\x0bis_incoming\x18\x03 \x01(\x08\x12\x0b\n\x03url\x18\x04 \x01(\t\x12\x1a\n\x12\x64\x65livered_sequence\x18\x05 \x01(\x04\x12\x12\n\nlast_error\x18\x06 \x01(\t\x12(\n\x06\x66ormat\x18\x07 \x01(\x0e\x32\x18.raftogram.v1.HookFormat\x12\x12\n\ncreator_id\x18\x08 \x01(\t\x12\x11\n\tis_paused\x18\t \x01(\x08\x12\x12\n\nchannel_id\x18\n \x01(\t\"H\n\x11ListHooksResponse\x12!\n\x05hooks\x18\x01 \x03(\x0b\x32\x12.raftogram.v1.Hook\x12\x10\n\x08has_more\x18\x02 \x01(\x08\"$\n\x11\x44\x65leteHookRequest\x12\x0f\n\x07hook_id\x18\x01 \x01(\t\"\x14\n\x12\x44\x65leteHookResponse\"0\n\x10\x41\x64optHookRequest\x12\x0f\n\x07hook_id\x18\x01 \x01(\t\x12\x0b\n\x03url\x18\x02 \x01(\t\"\x13\n\x11\x41\x64optHookResponse\"\x92\x01\n\x11PostToHookRequest\x12\x0e\n\x06secret\x18\x01 \x01(\t\x12\x0f\n\x07\x63ontent\x18\x02 \x01(\t\x12\x17\n\x0fidempotency_key\x18\x03 \x01(\t\x12\x12\n\ncluster_id\x18\x04 \x01(\t\x12/\n\x0bmay_mention\x18\x05 \x01(\x0e\x32\x1a.raftogram.v1.HookMentions\"<\n\x12PostToHookResponse\x12\x10\n\x08sequence\x18\x01 \x01(\x04\x12\x14\n\x0c\x64\x65\x64uplicated\x18\x02 \x01(\x08*!\n\nHookFormat\x12\x08\n\x04JSON\x10\x00\x12\t\n\x05SLACK\x10\x01*8\n\x0cHookMentions\x12\x0b\n\x07\x41NYBODY\x10\x00\x12\x0f\n\x0bONLY_PEOPLE\x10\x01\x12\n\n\x06NOBODY\x10\x02\x32\x9c\x04\n\x05Hooks\x12g\n\x12\x43reateIncomingHook\x12\'.raftogram.v1.CreateIncomingHookRequest\x1a(.raftogram.v1.CreateIncomingHookResponse\x12g\n\x12\x43reateOutgoingHook\x12\'.raftogram.v1.CreateOutgoingHookRequest\x1a(.raftogram.v1.CreateOutgoingHookResponse\x12Q\n\tListHooks\x12\x1e.raftogram.v1.ListHooksRequest\x1a\x1f.raftogram.v1.ListHooksResponse\"\x03\x90\x02\x01\x12O\n\nDeleteHook\x12\x1f.raftogram.v1.DeleteHookRequest\x1a .raftogram.v1.DeleteHookResponse\x12L\n\tAdoptHook\x12\x1e.raftogram.v1.AdoptHookRequest\x1a\x1f.raftogram.v1.AdoptHookResponse\x12O\n\nPostToHook\x12\x1f.raftogram.v1.PostToHookRequest\x1a .raftogram.v1.PostToHookResponseB3\n\x0craftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18raftogram/v1/hooks.proto\x12\x0craftogram.v1\"=\n\x19\x43reateIncomingHookRequest\x12\x12\n\nchannel_id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\"H\n\x1a\x43reateIncomingHookResponse\x12\x0f\n\x07hook_id\x18\x01 \x01(\t\x12\x0c\n\x04path\x18\x02 \x01(\t\x12\x0b\n\x03url\x18\x03 \x01(\t\"\x8f\x01\n\x19\x43reateOutgoingHookRequest\x12\x12\n\nchannel_id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0b\n\x03url\x18\x03 \x01(\t\x12(\n\x06\x66ormat\x18\x04 \x01(\x0e\x32\x18.raftogram.v1.HookFormat\x12\x19\n\x11\x61ll_conversations\x18\x05 \x01(\x08\"=\n\x1a\x43reateOutgoingHookResponse\x12\x0f\n\x07hook_id\x18\x01 \x01(\t\x12\x0e\n\x06secret\x18\x02 \x01(\t\"{\n\x10ListHooksRequest\x12\x12\n\nchannel_id\x18\x01 \x01(\t\x12\x15\n\rafter_hook_id\x18\x02 \x01(\t\x12\r\n\x05limit\x18\x03 \x01(\r\x12\x12\n\ncreator_id\x18\x04 \x01(\t\x12\x19\n\x11\x61ll_conversations\x18\x05 \x01(\x08\"\x82\x02\n\x04Hook\x12\x0f\n\x07hook_id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x13\n\x0bis_incoming\x18\x03 \x01(\x08\x12\x0b\n\x03url\x18\x04 \x01(\t\x12\x1a\n\x12\x64\x65livered_sequence\x18\x05 \x01(\x04\x12\x12\n\nlast_error\x18\x06 \x01(\t\x12(\n\x06\x66ormat\x18\x07 \x01(\x0e\x32\x18.raftogram.v1.HookFormat\x12\x12\n\ncreator_id\x18\x08 \x01(\t\x12\x11\n\tis_paused\x18\t \x01(\x08\x12\x12\n\nchannel_id\x18\n \x01(\t\x12\x1b\n\x11\x61ll_conversations\x18\x0b \x01(\x08H\x00\x42\x07\n\x05scope\"H\n\x11ListHooksResponse\x12!\n\x05hooks\x18\x01 \x03(\x0b\x32\x12.raftogram.v1.Hook\x12\x10\n\x08has_more\x18\x02 \x01(\x08\"$\n\x11\x44\x65leteHookRequest\x12\x0f\n\x07hook_id\x18\x01 \x01(\t\"\x14\n\x12\x44\x65leteHookResponse\"0\n\x10\x41\x64optHookRequest\x12\x0f\n\x07hook_id\x18\x01 \x01(\t\x12\x0b\n\x03url\x18\x02 \x01(\t\"\x13\n\x11\x41\x64optHookResponse\"\x92\x01\n\x11PostToHookRequest\x12\x0e\n\x06secret\x18\x01 \x01(\t\x12\x0f\n\x07\x63ontent\x18\x02 \x01(\t\x12\x17\n\x0fidempotency_key\x18\x03 \x01(\t\x12\x12\n\ncluster_id\x18\x04 \x01(\t\x12/\n\x0bmay_mention\x18\x05 \x01(\x0e\x32\x1a.raftogram.v1.HookMentions\"<\n\x12PostToHookResponse\x12\x10\n\x08sequence\x18\x01 \x01(\x04\x12\x14\n\x0c\x64\x65\x64uplicated\x18\x02 \x01(\x08*!\n\nHookFormat\x12\x08\n\x04JSON\x10\x00\x12\t\n\x05SLACK\x10\x01*8\n\x0cHookMentions\x12\x0b\n\x07\x41NYBODY\x10\x00\x12\x0f\n\x0bONLY_PEOPLE\x10\x01\x12\n\n\x06NOBODY\x10\x02\x32\x9c\x04\n\x05Hooks\x12g\n\x12\x43reateIncomingHook\x12\'.raftogram.v1.CreateIncomingHookRequest\x1a(.raftogram.v1.CreateIncomingHookResponse\x12g\n\x12\x43reateOutgoingHook\x12\'.raftogram.v1.CreateOutgoingHookRequest\x1a(.raftogram.v1.CreateOutgoingHookResponse\x12Q\n\tListHooks\x12\x1e.raftogram.v1.ListHooksRequest\x1a\x1f.raftogram.v1.ListHooksResponse\"\x03\x90\x02\x01\x12O\n\nDeleteHook\x12\x1f.raftogram.v1.DeleteHookRequest\x1a .raftogram.v1.DeleteHookResponse\x12L\n\tAdoptHook\x12\x1e.raftogram.v1.AdoptHookRequest\x1a\x1f.raftogram.v1.AdoptHookResponse\x12O\n\nPostToHook\x12\x1f.raftogram.v1.PostToHookRequest\x1a .raftogram.v1.PostToHookResponseB3\n\x0craftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'raftogram.v1.hooks_pb2', globals())
@@ -23,36 +23,36 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   DESCRIPTOR._serialized_options = b'\n\014raftogram.v1Z#example.com/raftogram/clients/go/pb'
   _HOOKS.methods_by_name['ListHooks']._options = None
   _HOOKS.methods_by_name['ListHooks']._serialized_options = b'\220\002\001'
-  _HOOKFORMAT._serialized_start=1097
-  _HOOKFORMAT._serialized_end=1130
-  _HOOKMENTIONS._serialized_start=1132
-  _HOOKMENTIONS._serialized_end=1188
+  _HOOKFORMAT._serialized_start=1190
+  _HOOKFORMAT._serialized_end=1223
+  _HOOKMENTIONS._serialized_start=1225
+  _HOOKMENTIONS._serialized_end=1281
   _CREATEINCOMINGHOOKREQUEST._serialized_start=42
   _CREATEINCOMINGHOOKREQUEST._serialized_end=103
   _CREATEINCOMINGHOOKRESPONSE._serialized_start=105
   _CREATEINCOMINGHOOKRESPONSE._serialized_end=177
-  _CREATEOUTGOINGHOOKREQUEST._serialized_start=179
-  _CREATEOUTGOINGHOOKREQUEST._serialized_end=295
-  _CREATEOUTGOINGHOOKRESPONSE._serialized_start=297
-  _CREATEOUTGOINGHOOKRESPONSE._serialized_end=358
-  _LISTHOOKSREQUEST._serialized_start=360
-  _LISTHOOKSREQUEST._serialized_end=456
-  _HOOK._serialized_start=459
-  _HOOK._serialized_end=679
-  _LISTHOOKSRESPONSE._serialized_start=681
-  _LISTHOOKSRESPONSE._serialized_end=753
-  _DELETEHOOKREQUEST._serialized_start=755
-  _DELETEHOOKREQUEST._serialized_end=791
-  _DELETEHOOKRESPONSE._serialized_start=793
-  _DELETEHOOKRESPONSE._serialized_end=813
-  _ADOPTHOOKREQUEST._serialized_start=815
-  _ADOPTHOOKREQUEST._serialized_end=863
-  _ADOPTHOOKRESPONSE._serialized_start=865
-  _ADOPTHOOKRESPONSE._serialized_end=884
-  _POSTTOHOOKREQUEST._serialized_start=887
-  _POSTTOHOOKREQUEST._serialized_end=1033
-  _POSTTOHOOKRESPONSE._serialized_start=1035
-  _POSTTOHOOKRESPONSE._serialized_end=1095
-  _HOOKS._serialized_start=1191
-  _HOOKS._serialized_end=1731
+  _CREATEOUTGOINGHOOKREQUEST._serialized_start=180
+  _CREATEOUTGOINGHOOKREQUEST._serialized_end=323
+  _CREATEOUTGOINGHOOKRESPONSE._serialized_start=325
+  _CREATEOUTGOINGHOOKRESPONSE._serialized_end=386
+  _LISTHOOKSREQUEST._serialized_start=388
+  _LISTHOOKSREQUEST._serialized_end=511
+  _HOOK._serialized_start=514
+  _HOOK._serialized_end=772
+  _LISTHOOKSRESPONSE._serialized_start=774
+  _LISTHOOKSRESPONSE._serialized_end=846
+  _DELETEHOOKREQUEST._serialized_start=848
+  _DELETEHOOKREQUEST._serialized_end=884
+  _DELETEHOOKRESPONSE._serialized_start=886
+  _DELETEHOOKRESPONSE._serialized_end=906
+  _ADOPTHOOKREQUEST._serialized_start=908
+  _ADOPTHOOKREQUEST._serialized_end=956
+  _ADOPTHOOKRESPONSE._serialized_start=958
+  _ADOPTHOOKRESPONSE._serialized_end=977
+  _POSTTOHOOKREQUEST._serialized_start=980
+  _POSTTOHOOKREQUEST._serialized_end=1126
+  _POSTTOHOOKRESPONSE._serialized_start=1128
+  _POSTTOHOOKRESPONSE._serialized_end=1188
+  _HOOKS._serialized_start=1284
+  _HOOKS._serialized_end=1824
 # @@protoc_insertion_point(module_scope)

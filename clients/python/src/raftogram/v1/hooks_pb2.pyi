@@ -118,10 +118,15 @@ class CreateOutgoingHookRequest(_message.Message):
     NAME_FIELD_NUMBER: _builtins.int
     URL_FIELD_NUMBER: _builtins.int
     FORMAT_FIELD_NUMBER: _builtins.int
+    ALL_CONVERSATIONS_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     name: _builtins.str
     url: _builtins.str
     format: Global___HookFormat.ValueType
+    all_conversations: _builtins.bool
+    """In place of channel_id: every channel that the caller owns or that has an end user. It needs `conversations:
+    [access]`, and the format JSON.
+    """
     def __init__(
         self,
         *,
@@ -129,10 +134,11 @@ class CreateOutgoingHookRequest(_message.Message):
         name: _builtins.str = ...,
         url: _builtins.str = ...,
         format: Global___HookFormat.ValueType = ...,
+        all_conversations: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "format", b"format", "name", b"name", "url", b"url"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["all_conversations", b"all_conversations", "channel_id", b"channel_id", "format", b"format", "name", b"name", "url", b"url"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -169,12 +175,15 @@ class ListHooksRequest(_message.Message):
     AFTER_HOOK_ID_FIELD_NUMBER: _builtins.int
     LIMIT_FIELD_NUMBER: _builtins.int
     CREATOR_ID_FIELD_NUMBER: _builtins.int
+    ALL_CONVERSATIONS_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     after_hook_id: _builtins.str
     limit: _builtins.int
     """0 means 100; at most 1000"""
     creator_id: _builtins.str
     """Only the hooks of this person. Without a channel_id: in all channels, which needs `users` for another's."""
+    all_conversations: _builtins.bool
+    """only the hooks for all conversations; without `users`, only the caller's"""
     def __init__(
         self,
         *,
@@ -182,10 +191,11 @@ class ListHooksRequest(_message.Message):
         after_hook_id: _builtins.str = ...,
         limit: _builtins.int = ...,
         creator_id: _builtins.str = ...,
+        all_conversations: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_hook_id", b"after_hook_id", "channel_id", b"channel_id", "creator_id", b"creator_id", "limit", b"limit"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_hook_id", b"after_hook_id", "all_conversations", b"all_conversations", "channel_id", b"channel_id", "creator_id", b"creator_id", "limit", b"limit"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -205,6 +215,7 @@ class Hook(_message.Message):
     CREATOR_ID_FIELD_NUMBER: _builtins.int
     IS_PAUSED_FIELD_NUMBER: _builtins.int
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    ALL_CONVERSATIONS_FIELD_NUMBER: _builtins.int
     hook_id: _builtins.str
     name: _builtins.str
     is_incoming: _builtins.bool
@@ -219,6 +230,7 @@ class Hook(_message.Message):
     is_paused: _builtins.bool
     channel_id: _builtins.str
     """empty for a private channel whose hooks the caller may not manage"""
+    all_conversations: _builtins.bool
     def __init__(
         self,
         *,
@@ -232,12 +244,15 @@ class Hook(_message.Message):
         creator_id: _builtins.str = ...,
         is_paused: _builtins.bool = ...,
         channel_id: _builtins.str = ...,
+        all_conversations: _builtins.bool = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["all_conversations", b"all_conversations", "scope", b"scope"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "creator_id", b"creator_id", "delivered_sequence", b"delivered_sequence", "format", b"format", "hook_id", b"hook_id", "is_incoming", b"is_incoming", "is_paused", b"is_paused", "last_error", b"last_error", "name", b"name", "url", b"url"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["all_conversations", b"all_conversations", "channel_id", b"channel_id", "creator_id", b"creator_id", "delivered_sequence", b"delivered_sequence", "format", b"format", "hook_id", b"hook_id", "is_incoming", b"is_incoming", "is_paused", b"is_paused", "last_error", b"last_error", "name", b"name", "scope", b"scope", "url", b"url"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType_scope: _TypeAlias = _typing.Literal["all_conversations"]  # noqa: Y015
+    _WhichOneofArgType_scope: _TypeAlias = _typing.Literal["scope", b"scope"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_scope) -> _WhichOneofReturnType_scope | None: ...
 
 Global___Hook: _TypeAlias = Hook  # noqa: Y015
 

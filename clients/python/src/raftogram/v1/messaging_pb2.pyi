@@ -137,6 +137,26 @@ Global___CreateChannelResponse: _TypeAlias = CreateChannelResponse  # noqa: Y015
 class SendMessageRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    @_typing.final
+    class MetadataEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.str
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.str = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
     AUTHOR_ID_FIELD_NUMBER: _builtins.int
     PAYLOAD_FIELD_NUMBER: _builtins.int
@@ -154,6 +174,7 @@ class SendMessageRequest(_message.Message):
     ABOUT_THREAD_SEQUENCE_FIELD_NUMBER: _builtins.int
     REPLACED_SEQUENCE_FIELD_NUMBER: _builtins.int
     ERASES_EARLIER_FIELD_NUMBER: _builtins.int
+    METADATA_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     author_id: _builtins.str
     """empty: the caller"""
@@ -196,6 +217,12 @@ class SendMessageRequest(_message.Message):
     def buttons(self) -> _containers.RepeatedCompositeFieldContainer[Global___Button]:
         """of a bot's MESSAGE or EDIT; at most 25"""
 
+    @_builtins.property
+    def metadata(self) -> _containers.ScalarMap[_builtins.str, _builtins.str]:
+        """Of a MESSAGE or EDIT: the application's own data, with at most 32 entries and 4 KiB. An EDIT without it keeps the
+        earlier one.
+        """
+
     def __init__(
         self,
         *,
@@ -216,10 +243,11 @@ class SendMessageRequest(_message.Message):
         about_thread_sequence: _builtins.int = ...,
         replaced_sequence: _builtins.int = ...,
         erases_earlier: _builtins.bool = ...,
+        metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["mentioned", b"mentioned"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "also_in_channel", b"also_in_channel", "author_id", b"author_id", "buttons", b"buttons", "channel_id", b"channel_id", "client_message_id", b"client_message_id", "erases_earlier", b"erases_earlier", "file_ids", b"file_ids", "in_thread", b"in_thread", "is_streaming", b"is_streaming", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "payload", b"payload", "replaced_sequence", b"replaced_sequence", "target_sequence", b"target_sequence"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "also_in_channel", b"also_in_channel", "author_id", b"author_id", "buttons", b"buttons", "channel_id", b"channel_id", "client_message_id", b"client_message_id", "erases_earlier", b"erases_earlier", "file_ids", b"file_ids", "in_thread", b"in_thread", "is_streaming", b"is_streaming", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "metadata", b"metadata", "payload", b"payload", "replaced_sequence", b"replaced_sequence", "target_sequence", b"target_sequence"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -462,6 +490,8 @@ class SubscribeRequest(_message.Message):
     AFTER_SEQUENCE_FIELD_NUMBER: _builtins.int
     LIVE_ONLY_FIELD_NUMBER: _builtins.int
     CLUSTER_ID_FIELD_NUMBER: _builtins.int
+    PRESENCE_FIELD_NUMBER: _builtins.int
+    USER_ID_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     after_sequence: _builtins.int
     """the last one that the client has; 0: from the oldest"""
@@ -469,6 +499,10 @@ class SubscribeRequest(_message.Message):
     """begin at the channel's end instead of after_sequence"""
     cluster_id: _builtins.str
     """of the cursor, if known; another cluster then fails with CLUSTER_CHANGED"""
+    presence: _builtins.bool
+    """also receive `presence`, `signals` and `reads`"""
+    user_id: _builtins.str
+    """with presence: the name under which others see the subscriber; empty: the caller"""
     def __init__(
         self,
         *,
@@ -476,10 +510,12 @@ class SubscribeRequest(_message.Message):
         after_sequence: _builtins.int = ...,
         live_only: _builtins.bool = ...,
         cluster_id: _builtins.str = ...,
+        presence: _builtins.bool = ...,
+        user_id: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_sequence", b"after_sequence", "channel_id", b"channel_id", "cluster_id", b"cluster_id", "live_only", b"live_only"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_sequence", b"after_sequence", "channel_id", b"channel_id", "cluster_id", b"cluster_id", "live_only", b"live_only", "presence", b"presence", "user_id", b"user_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -487,27 +523,143 @@ Global___SubscribeRequest: _TypeAlias = SubscribeRequest  # noqa: Y015
 
 @_typing.final
 class SubscribeChunk(_message.Message):
+    """Only a subscription with `presence` gets chunks without messages. JSON leaves out the other fields if they are empty."""
+
     DESCRIPTOR: _descriptor.Descriptor
 
     MESSAGES_FIELD_NUMBER: _builtins.int
+    PRESENCE_FIELD_NUMBER: _builtins.int
+    SIGNALS_FIELD_NUMBER: _builtins.int
+    READS_FIELD_NUMBER: _builtins.int
     @_builtins.property
     def messages(self) -> _containers.RepeatedCompositeFieldContainer[Global___StoredMessage]: ...
+    @_builtins.property
+    def presence(self) -> Global___PresenceChange: ...
+    @_builtins.property
+    def signals(self) -> _containers.RepeatedCompositeFieldContainer[Global___Signal]: ...
+    @_builtins.property
+    def reads(self) -> _containers.RepeatedCompositeFieldContainer[Global___ReadMark]:
+        """marks that have moved, in a channel with shares_reads"""
+
     def __init__(
         self,
         *,
         messages: _abc.Iterable[Global___StoredMessage] | None = ...,
+        presence: Global___PresenceChange | None = ...,
+        signals: _abc.Iterable[Global___Signal] | None = ...,
+        reads: _abc.Iterable[Global___ReadMark] | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["presence", b"presence"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["messages", b"messages"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["messages", b"messages", "presence", b"presence", "reads", b"reads", "signals", b"signals"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___SubscribeChunk: _TypeAlias = SubscribeChunk  # noqa: Y015
 
 @_typing.final
+class PresenceChange(_message.Message):
+    """The first one of a subscription has everybody who is present in `joined`."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    JOINED_FIELD_NUMBER: _builtins.int
+    LEFT_FIELD_NUMBER: _builtins.int
+    COUNT_FIELD_NUMBER: _builtins.int
+    count: _builtins.int
+    """of the distinct users who are present now"""
+    @_builtins.property
+    def joined(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
+    @_builtins.property
+    def left(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]: ...
+    def __init__(
+        self,
+        *,
+        joined: _abc.Iterable[_builtins.str] | None = ...,
+        left: _abc.Iterable[_builtins.str] | None = ...,
+        count: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["count", b"count", "joined", b"joined", "left", b"left"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___PresenceChange: _TypeAlias = PresenceChange  # noqa: Y015
+
+@_typing.final
+class Signal(_message.Message):
+    """What SendSignal has sent."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    USER_ID_FIELD_NUMBER: _builtins.int
+    KIND_FIELD_NUMBER: _builtins.int
+    DATA_FIELD_NUMBER: _builtins.int
+    user_id: _builtins.str
+    kind: _builtins.str
+    data: _builtins.bytes
+    def __init__(
+        self,
+        *,
+        user_id: _builtins.str = ...,
+        kind: _builtins.str = ...,
+        data: _builtins.bytes = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["data", b"data", "kind", b"kind", "user_id", b"user_id"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Signal: _TypeAlias = Signal  # noqa: Y015
+
+@_typing.final
+class ReadMark(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    USER_ID_FIELD_NUMBER: _builtins.int
+    SEQUENCE_FIELD_NUMBER: _builtins.int
+    user_id: _builtins.str
+    sequence: _builtins.int
+    """the last one that they have read"""
+    def __init__(
+        self,
+        *,
+        user_id: _builtins.str = ...,
+        sequence: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["sequence", b"sequence", "user_id", b"user_id"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ReadMark: _TypeAlias = ReadMark  # noqa: Y015
+
+@_typing.final
 class StoredMessage(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
+
+    @_typing.final
+    class MetadataEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.str
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.str = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
 
     SEQUENCE_FIELD_NUMBER: _builtins.int
     AUTHOR_ID_FIELD_NUMBER: _builtins.int
@@ -532,6 +684,7 @@ class StoredMessage(_message.Message):
     IS_STREAM_END_FIELD_NUMBER: _builtins.int
     ABOUT_THREAD_SEQUENCE_FIELD_NUMBER: _builtins.int
     IS_REWRITTEN_FIELD_NUMBER: _builtins.int
+    METADATA_FIELD_NUMBER: _builtins.int
     sequence: _builtins.int
     author_id: _builtins.str
     payload: _builtins.bytes
@@ -566,6 +719,10 @@ class StoredMessage(_message.Message):
 
     @_builtins.property
     def interaction(self) -> Global___Interaction: ...
+    @_builtins.property
+    def metadata(self) -> _containers.ScalarMap[_builtins.str, _builtins.str]:
+        """Of a MESSAGE or EDIT. That of the latest edit that has any counts. JSON leaves the field out if it is empty."""
+
     def __init__(
         self,
         *,
@@ -592,10 +749,11 @@ class StoredMessage(_message.Message):
         is_stream_end: _builtins.bool = ...,
         about_thread_sequence: _builtins.int = ...,
         is_rewritten: _builtins.bool = ...,
+        metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "cause", b"cause", "decision", b"decision", "form", b"form", "interaction", b"interaction", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_rewritten", b"is_rewritten", "is_stream_end", b"is_stream_end", "is_streaming", b"is_streaming", "is_thread_only", b"is_thread_only", "layout", b"layout", "mentioned", b"mentioned", "origin", b"origin", "place", b"place", "revision", b"revision", "sender", b"sender", "sender_id", b"sender_id", "source", b"source", "streaming", b"streaming", "subject", b"subject", "subject_thread", b"subject_thread", "thread", b"thread", "thread_sequence", b"thread_sequence"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "author_id", b"author_id", "buttons", b"buttons", "cause", b"cause", "client_message_id", b"client_message_id", "decision", b"decision", "files", b"files", "form", b"form", "interaction", b"interaction", "is_deleted", b"is_deleted", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_rewritten", b"is_rewritten", "is_stream_end", b"is_stream_end", "is_streaming", b"is_streaming", "is_thread_only", b"is_thread_only", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "origin", b"origin", "payload", b"payload", "place", b"place", "revision", b"revision", "sender", b"sender", "sender_id", b"sender_id", "sequence", b"sequence", "source", b"source", "streaming", b"streaming", "subject", b"subject", "subject_thread", b"subject_thread", "target_sequence", b"target_sequence", "thread", b"thread", "thread_sequence", b"thread_sequence", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "author_id", b"author_id", "buttons", b"buttons", "cause", b"cause", "client_message_id", b"client_message_id", "decision", b"decision", "files", b"files", "form", b"form", "interaction", b"interaction", "is_deleted", b"is_deleted", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_rewritten", b"is_rewritten", "is_stream_end", b"is_stream_end", "is_streaming", b"is_streaming", "is_thread_only", b"is_thread_only", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "metadata", b"metadata", "origin", b"origin", "payload", b"payload", "place", b"place", "revision", b"revision", "sender", b"sender", "sender_id", b"sender_id", "sequence", b"sequence", "source", b"source", "streaming", b"streaming", "subject", b"subject", "subject_thread", b"subject_thread", "target_sequence", b"target_sequence", "thread", b"thread", "thread_sequence", b"thread_sequence", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_cause: _TypeAlias = _typing.Literal["interaction"]  # noqa: Y015
     _WhichOneofArgType_cause: _TypeAlias = _typing.Literal["cause", b"cause"]  # noqa: Y015
@@ -1561,6 +1719,26 @@ Global___ListChannelsResponse: _TypeAlias = ListChannelsResponse  # noqa: Y015
 class Channel(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    @_typing.final
+    class MetadataEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.str
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.str = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
     NAME_FIELD_NUMBER: _builtins.int
     LAST_SEQUENCE_FIELD_NUMBER: _builtins.int
@@ -1582,6 +1760,9 @@ class Channel(_message.Message):
     HAS_GUESTS_FIELD_NUMBER: _builtins.int
     FORMER_ID_FIELD_NUMBER: _builtins.int
     PERMISSIONS_FIELD_NUMBER: _builtins.int
+    METADATA_FIELD_NUMBER: _builtins.int
+    SHARES_READS_FIELD_NUMBER: _builtins.int
+    HAS_END_USERS_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     name: _builtins.str
     last_sequence: _builtins.int
@@ -1606,6 +1787,8 @@ class Channel(_message.Message):
     is_manager: _builtins.bool
     has_guests: _builtins.bool
     former_id: _builtins.str
+    shares_reads: _builtins.bool
+    has_end_users: _builtins.bool
     @_builtins.property
     def retention(self) -> Global___Retention: ...
     @_builtins.property
@@ -1620,6 +1803,10 @@ class Channel(_message.Message):
         "post", "reply", "mention_everyone", "curate" (topic and pins), "moderate", "add_members", "remove_members",
         "rename", "archive", "set_policy", "make_private", "trash" and "manage_hooks". More names may follow.
         """
+
+    @_builtins.property
+    def metadata(self) -> _containers.ScalarMap[_builtins.str, _builtins.str]:
+        """The application's own data. Guests and end users never get it. JSON leaves the field out if it is empty."""
 
     def __init__(
         self,
@@ -1645,29 +1832,40 @@ class Channel(_message.Message):
         has_guests: _builtins.bool = ...,
         former_id: _builtins.str = ...,
         permissions: _abc.Iterable[_builtins.str] | None = ...,
+        metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
+        shares_reads: _builtins.bool = ...,
+        has_end_users: _builtins.bool = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "former", b"former", "former_id", b"former_id", "guests", b"guests", "has_guests", b"has_guests", "is_manager", b"is_manager", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "policy", b"policy", "retention", b"retention", "rules", b"rules"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "end_users", b"end_users", "former", b"former", "former_id", b"former_id", "guests", b"guests", "has_end_users", b"has_end_users", "has_guests", b"has_guests", "is_manager", b"is_manager", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "policy", b"policy", "receipts", b"receipts", "retention", b"retention", "rules", b"rules", "shares_reads", b"shares_reads"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "channel_id", b"channel_id", "creator_id", b"creator_id", "first_sequence", b"first_sequence", "former", b"former", "former_id", b"former_id", "guests", b"guests", "has_guests", b"has_guests", "is_archived", b"is_archived", "is_default", b"is_default", "is_direct", b"is_direct", "is_manager", b"is_manager", "is_private", b"is_private", "joined_count", b"joined_count", "last_sequence", b"last_sequence", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "member_count", b"member_count", "member_ids", b"member_ids", "name", b"name", "permissions", b"permissions", "policy", b"policy", "retention", b"retention", "rules", b"rules", "stored_bytes", b"stored_bytes", "topic", b"topic"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "channel_id", b"channel_id", "creator_id", b"creator_id", "end_users", b"end_users", "first_sequence", b"first_sequence", "former", b"former", "former_id", b"former_id", "guests", b"guests", "has_end_users", b"has_end_users", "has_guests", b"has_guests", "is_archived", b"is_archived", "is_default", b"is_default", "is_direct", b"is_direct", "is_manager", b"is_manager", "is_private", b"is_private", "joined_count", b"joined_count", "last_sequence", b"last_sequence", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "member_count", b"member_count", "member_ids", b"member_ids", "metadata", b"metadata", "name", b"name", "permissions", b"permissions", "policy", b"policy", "receipts", b"receipts", "retention", b"retention", "rules", b"rules", "shares_reads", b"shares_reads", "stored_bytes", b"stored_bytes", "topic", b"topic"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_activity: _TypeAlias = _typing.Literal["last_unix_ms"]  # noqa: Y015
     _WhichOneofArgType_activity: _TypeAlias = _typing.Literal["activity", b"activity"]  # noqa: Y015
+    _WhichOneofReturnType_end_users: _TypeAlias = _typing.Literal["has_end_users"]  # noqa: Y015
+    _WhichOneofArgType_end_users: _TypeAlias = _typing.Literal["end_users", b"end_users"]  # noqa: Y015
     _WhichOneofReturnType_former: _TypeAlias = _typing.Literal["former_id"]  # noqa: Y015
     _WhichOneofArgType_former: _TypeAlias = _typing.Literal["former", b"former"]  # noqa: Y015
     _WhichOneofReturnType_guests: _TypeAlias = _typing.Literal["has_guests"]  # noqa: Y015
     _WhichOneofArgType_guests: _TypeAlias = _typing.Literal["guests", b"guests"]  # noqa: Y015
     _WhichOneofReturnType_manager: _TypeAlias = _typing.Literal["is_manager"]  # noqa: Y015
     _WhichOneofArgType_manager: _TypeAlias = _typing.Literal["manager", b"manager"]  # noqa: Y015
+    _WhichOneofReturnType_receipts: _TypeAlias = _typing.Literal["shares_reads"]  # noqa: Y015
+    _WhichOneofArgType_receipts: _TypeAlias = _typing.Literal["receipts", b"receipts"]  # noqa: Y015
     _WhichOneofReturnType_rules: _TypeAlias = _typing.Literal["policy"]  # noqa: Y015
     _WhichOneofArgType_rules: _TypeAlias = _typing.Literal["rules", b"rules"]  # noqa: Y015
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_activity) -> _WhichOneofReturnType_activity | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_end_users) -> _WhichOneofReturnType_end_users | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_former) -> _WhichOneofReturnType_former | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_guests) -> _WhichOneofReturnType_guests | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_manager) -> _WhichOneofReturnType_manager | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_receipts) -> _WhichOneofReturnType_receipts | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_rules) -> _WhichOneofReturnType_rules | None: ...
 
@@ -1930,12 +2128,34 @@ Global___ChannelResponse: _TypeAlias = ChannelResponse  # noqa: Y015
 class CreatePrivateChannelRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    @_typing.final
+    class MetadataEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.str
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.str = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     NAME_FIELD_NUMBER: _builtins.int
     TOPIC_FIELD_NUMBER: _builtins.int
     MEMBER_IDS_FIELD_NUMBER: _builtins.int
     HISTORY_FIELD_NUMBER: _builtins.int
     RETENTION_FIELD_NUMBER: _builtins.int
     REQUEST_ID_FIELD_NUMBER: _builtins.int
+    METADATA_FIELD_NUMBER: _builtins.int
+    SHARES_READS_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     topic: _builtins.str
     """at most 1 KiB"""
@@ -1944,6 +2164,8 @@ class CreatePrivateChannelRequest(_message.Message):
     """non-empty: a repeat by the same caller returns the same channel, whatever its other fields. It fails with
     CHANNEL_NOT_FOUND if they have left the channel since. At most 256 bytes.
     """
+    shares_reads: _builtins.bool
+    """the members see each other's read marks"""
     @_builtins.property
     def member_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """at most 1000, beside the caller, who is the owner"""
@@ -1951,6 +2173,10 @@ class CreatePrivateChannelRequest(_message.Message):
     @_builtins.property
     def retention(self) -> Global___Retention:
         """absent: defaults.retention of the leader's configuration"""
+
+    @_builtins.property
+    def metadata(self) -> _containers.ScalarMap[_builtins.str, _builtins.str]:
+        """the application's own data, with at most 32 entries and 4 KiB"""
 
     def __init__(
         self,
@@ -1961,10 +2187,12 @@ class CreatePrivateChannelRequest(_message.Message):
         history: Global___History.ValueType = ...,
         retention: Global___Retention | None = ...,
         request_id: _builtins.str = ...,
+        metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
+        shares_reads: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["retention", b"retention"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["history", b"history", "member_ids", b"member_ids", "name", b"name", "request_id", b"request_id", "retention", b"retention", "topic", b"topic"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["history", b"history", "member_ids", b"member_ids", "metadata", b"metadata", "name", b"name", "request_id", b"request_id", "retention", b"retention", "shares_reads", b"shares_reads", "topic", b"topic"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -2112,22 +2340,27 @@ class ChannelMember(_message.Message):
     USER_ID_FIELD_NUMBER: _builtins.int
     IS_OWNER_FIELD_NUMBER: _builtins.int
     FIRST_SEQUENCE_FIELD_NUMBER: _builtins.int
+    READ_SEQUENCE_FIELD_NUMBER: _builtins.int
     user_id: _builtins.str
     is_owner: _builtins.bool
     first_sequence: _builtins.int
     """from where the member may read"""
+    read_sequence: _builtins.int
     def __init__(
         self,
         *,
         user_id: _builtins.str = ...,
         is_owner: _builtins.bool = ...,
         first_sequence: _builtins.int = ...,
+        read_sequence: _builtins.int = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["read_sequence", b"read_sequence", "receipt", b"receipt"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["first_sequence", b"first_sequence", "is_owner", b"is_owner", "user_id", b"user_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["first_sequence", b"first_sequence", "is_owner", b"is_owner", "read_sequence", b"read_sequence", "receipt", b"receipt", "user_id", b"user_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType_receipt: _TypeAlias = _typing.Literal["read_sequence"]  # noqa: Y015
+    _WhichOneofArgType_receipt: _TypeAlias = _typing.Literal["receipt", b"receipt"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_receipt) -> _WhichOneofReturnType_receipt | None: ...
 
 Global___ChannelMember: _TypeAlias = ChannelMember  # noqa: Y015
 
@@ -2201,6 +2434,202 @@ class SetTopicRequest(_message.Message):
 Global___SetTopicRequest: _TypeAlias = SetTopicRequest  # noqa: Y015
 
 @_typing.final
+class SetChannelMetadataRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    @_typing.final
+    class MetadataEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.str
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.str = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+    CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    METADATA_FIELD_NUMBER: _builtins.int
+    channel_id: _builtins.str
+    @_builtins.property
+    def metadata(self) -> _containers.ScalarMap[_builtins.str, _builtins.str]:
+        """an empty value removes its key; at most 32 entries and 4 KiB may result"""
+
+    def __init__(
+        self,
+        *,
+        channel_id: _builtins.str = ...,
+        metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "metadata", b"metadata"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetChannelMetadataRequest: _TypeAlias = SetChannelMetadataRequest  # noqa: Y015
+
+@_typing.final
+class ListConversationsRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    @_typing.final
+    class MetadataEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.str
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.str = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+    LIMIT_FIELD_NUMBER: _builtins.int
+    PAGE_TOKEN_FIELD_NUMBER: _builtins.int
+    UNREAD_ONLY_FIELD_NUMBER: _builtins.int
+    METADATA_FIELD_NUMBER: _builtins.int
+    READER_ID_FIELD_NUMBER: _builtins.int
+    END_USERS_ONLY_FIELD_NUMBER: _builtins.int
+    limit: _builtins.int
+    """0 means 100; at most 1000"""
+    page_token: _builtins.str
+    """of the previous response, from any node"""
+    unread_only: _builtins.bool
+    reader_id: _builtins.str
+    """empty: the caller"""
+    end_users_only: _builtins.bool
+    """only channels with has_end_users"""
+    @_builtins.property
+    def metadata(self) -> _containers.ScalarMap[_builtins.str, _builtins.str]:
+        """only channels that have all these entries; not for guests and end users"""
+
+    def __init__(
+        self,
+        *,
+        limit: _builtins.int = ...,
+        page_token: _builtins.str = ...,
+        unread_only: _builtins.bool = ...,
+        metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
+        reader_id: _builtins.str = ...,
+        end_users_only: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["end_users_only", b"end_users_only", "limit", b"limit", "metadata", b"metadata", "page_token", b"page_token", "reader_id", b"reader_id", "unread_only", b"unread_only"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListConversationsRequest: _TypeAlias = ListConversationsRequest  # noqa: Y015
+
+@_typing.final
+class LastMessage(_message.Message):
+    """The newest MESSAGE that the reader may read, and that is neither deleted nor thread-only."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    MESSAGE_FIELD_NUMBER: _builtins.int
+    TEXT_FIELD_NUMBER: _builtins.int
+    EDITOR_ID_FIELD_NUMBER: _builtins.int
+    text: _builtins.str
+    """the current text; at most its first 8 KiB"""
+    editor_id: _builtins.str
+    """who wrote that text, if not the author"""
+    @_builtins.property
+    def message(self) -> Global___StoredMessage:
+        """as in a Pin"""
+
+    def __init__(
+        self,
+        *,
+        message: Global___StoredMessage | None = ...,
+        text: _builtins.str = ...,
+        editor_id: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["editor", b"editor", "editor_id", b"editor_id", "message", b"message"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["editor", b"editor", "editor_id", b"editor_id", "message", b"message", "text", b"text"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    _WhichOneofReturnType_editor: _TypeAlias = _typing.Literal["editor_id"]  # noqa: Y015
+    _WhichOneofArgType_editor: _TypeAlias = _typing.Literal["editor", b"editor"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_editor) -> _WhichOneofReturnType_editor | None: ...
+
+Global___LastMessage: _TypeAlias = LastMessage  # noqa: Y015
+
+@_typing.final
+class Conversation(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CHANNEL_FIELD_NUMBER: _builtins.int
+    LAST_MESSAGE_FIELD_NUMBER: _builtins.int
+    UNREAD_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def channel(self) -> Global___Channel: ...
+    @_builtins.property
+    def last_message(self) -> Global___LastMessage:
+        """absent if there is none"""
+
+    @_builtins.property
+    def unread(self) -> Global___UnreadRow: ...
+    def __init__(
+        self,
+        *,
+        channel: Global___Channel | None = ...,
+        last_message: Global___LastMessage | None = ...,
+        unread: Global___UnreadRow | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "last_message", b"last_message", "unread", b"unread"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "last_message", b"last_message", "unread", b"unread"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Conversation: _TypeAlias = Conversation  # noqa: Y015
+
+@_typing.final
+class ListConversationsResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CONVERSATIONS_FIELD_NUMBER: _builtins.int
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _builtins.int
+    next_page_token: _builtins.str
+    """empty: there are no more conversations"""
+    @_builtins.property
+    def conversations(self) -> _containers.RepeatedCompositeFieldContainer[Global___Conversation]:
+        """may be fewer than the limit, also with a next page"""
+
+    def __init__(
+        self,
+        *,
+        conversations: _abc.Iterable[Global___Conversation] | None = ...,
+        next_page_token: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["conversations", b"conversations", "next_page_token", b"next_page_token"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListConversationsResponse: _TypeAlias = ListConversationsResponse  # noqa: Y015
+
+@_typing.final
 class WatchChannelsRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
@@ -2210,6 +2639,7 @@ class WatchChannelsRequest(_message.Message):
     BADGES_ONLY_FIELD_NUMBER: _builtins.int
     WITH_HIDDEN_FIELD_NUMBER: _builtins.int
     WITH_PERMISSIONS_FIELD_NUMBER: _builtins.int
+    DEFERS_END_USERS_FIELD_NUMBER: _builtins.int
     reader_id: _builtins.str
     """empty: the caller; without one, the changes have no `unread`"""
     prefix: _builtins.str
@@ -2224,6 +2654,8 @@ class WatchChannelsRequest(_message.Message):
     """with joined_only: hidden direct channels are sent too, so that private answers are noticed"""
     with_permissions: _builtins.bool
     """each channel has `permissions`, and is sent again when they change"""
+    defers_end_users: _builtins.bool
+    """A channel with has_end_users is sent only once it changes. ListConversations has those channels in pages."""
     def __init__(
         self,
         *,
@@ -2233,10 +2665,11 @@ class WatchChannelsRequest(_message.Message):
         badges_only: _builtins.bool = ...,
         with_hidden: _builtins.bool = ...,
         with_permissions: _builtins.bool = ...,
+        defers_end_users: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["badges_only", b"badges_only", "joined_only", b"joined_only", "prefix", b"prefix", "reader_id", b"reader_id", "with_hidden", b"with_hidden", "with_permissions", b"with_permissions"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["badges_only", b"badges_only", "defers_end_users", b"defers_end_users", "joined_only", b"joined_only", "prefix", b"prefix", "reader_id", b"reader_id", "with_hidden", b"with_hidden", "with_permissions", b"with_permissions"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

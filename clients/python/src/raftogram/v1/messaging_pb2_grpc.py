@@ -141,6 +141,16 @@ class MessengerStub(object):
                 request_serializer=raftogram_dot_v1_dot_messaging__pb2.SetTopicRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.FromString,
                 )
+        self.SetChannelMetadata = channel.unary_unary(
+                '/raftogram.v1.Messenger/SetChannelMetadata',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.SetChannelMetadataRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.FromString,
+                )
+        self.ListConversations = channel.unary_unary(
+                '/raftogram.v1.Messenger/ListConversations',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.ListConversationsRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.ListConversationsResponse.FromString,
+                )
         self.WatchChannels = channel.unary_stream(
                 '/raftogram.v1.Messenger/WatchChannels',
                 request_serializer=raftogram_dot_v1_dot_messaging__pb2.WatchChannelsRequest.SerializeToString,
@@ -483,7 +493,8 @@ class MessengerServicer(object):
 
     def AddChannelMembers(self, request, context):
         """Adds people to a channel.
-        - In a private channel, any member may add others. Each new member gets a JOINED message.
+        - In a private channel, its owner and bots may add others. Other members need `create`, `manage` or `access` of
+        `conversations`. Each new member gets a JOINED message.
         - In a public channel, the caller needs `send`. The people join as with JoinChannel, and no message is written.
         Fails with CANNOT_READ if one of them is disabled, or has no role that may read the channel.
         - Adding a guest to a public channel needs `read` and `manage`.
@@ -518,6 +529,22 @@ class MessengerServicer(object):
 
     def SetTopic(self, request, context):
         """Sets the topic of a public or private channel.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def SetChannelMetadata(self, request, context):
+        """Merges entries into a private channel's metadata. It is for the channel's owner, and for holders of
+        `conversations: [access]`.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ListConversations(self, request, context):
+        """Lists the reader's private and direct channels that are not archived. The one with the newest message comes first,
+        and empty ones come last.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -919,6 +946,16 @@ def add_MessengerServicer_to_server(servicer, server):
                     servicer.SetTopic,
                     request_deserializer=raftogram_dot_v1_dot_messaging__pb2.SetTopicRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.SerializeToString,
+            ),
+            'SetChannelMetadata': grpc.unary_unary_rpc_method_handler(
+                    servicer.SetChannelMetadata,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.SetChannelMetadataRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.SerializeToString,
+            ),
+            'ListConversations': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListConversations,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.ListConversationsRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.ListConversationsResponse.SerializeToString,
             ),
             'WatchChannels': grpc.unary_stream_rpc_method_handler(
                     servicer.WatchChannels,
@@ -1520,6 +1557,40 @@ class Messenger(object):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/SetTopic',
             raftogram_dot_v1_dot_messaging__pb2.SetTopicRequest.SerializeToString,
             raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def SetChannelMetadata(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/SetChannelMetadata',
+            raftogram_dot_v1_dot_messaging__pb2.SetChannelMetadataRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.ChannelResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListConversations(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/ListConversations',
+            raftogram_dot_v1_dot_messaging__pb2.ListConversationsRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.ListConversationsResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

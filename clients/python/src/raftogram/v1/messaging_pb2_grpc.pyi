@@ -99,7 +99,8 @@ class MessengerStub:
     """Finds or creates the direct channel of the caller and some people. Its members never change."""
     AddChannelMembers: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.AddChannelMembersRequest, _messaging_pb2.ChannelResponse]
     """Adds people to a channel.
-    - In a private channel, any member may add others. Each new member gets a JOINED message.
+    - In a private channel, its owner and bots may add others. Other members need `create`, `manage` or `access` of
+      `conversations`. Each new member gets a JOINED message.
     - In a public channel, the caller needs `send`. The people join as with JoinChannel, and no message is written.
       Fails with CANNOT_READ if one of them is disabled, or has no role that may read the channel.
     - Adding a guest to a public channel needs `read` and `manage`.
@@ -117,6 +118,14 @@ class MessengerStub:
     """
     SetTopic: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.SetTopicRequest, _messaging_pb2.ChannelResponse]
     """Sets the topic of a public or private channel."""
+    SetChannelMetadata: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.SetChannelMetadataRequest, _messaging_pb2.ChannelResponse]
+    """Merges entries into a private channel's metadata. It is for the channel's owner, and for holders of
+    `conversations: [access]`.
+    """
+    ListConversations: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ListConversationsRequest, _messaging_pb2.ListConversationsResponse]
+    """Lists the reader's private and direct channels that are not archived. The one with the newest message comes first,
+    and empty ones come last.
+    """
     WatchChannels: _grpc.UnaryStreamMultiCallable[_messaging_pb2.WatchChannelsRequest, _messaging_pb2.WatchChannelsResponse]
     """Streams every channel that the reader may read, and then each one that changes."""
     JoinChannel: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.JoinChannelRequest, _messaging_pb2.ChannelResponse]
@@ -285,7 +294,8 @@ class MessengerAsyncStub(MessengerStub):
     """Finds or creates the direct channel of the caller and some people. Its members never change."""
     AddChannelMembers: _aio.UnaryUnaryMultiCallable[_messaging_pb2.AddChannelMembersRequest, _messaging_pb2.ChannelResponse]  # type: ignore[assignment]
     """Adds people to a channel.
-    - In a private channel, any member may add others. Each new member gets a JOINED message.
+    - In a private channel, its owner and bots may add others. Other members need `create`, `manage` or `access` of
+      `conversations`. Each new member gets a JOINED message.
     - In a public channel, the caller needs `send`. The people join as with JoinChannel, and no message is written.
       Fails with CANNOT_READ if one of them is disabled, or has no role that may read the channel.
     - Adding a guest to a public channel needs `read` and `manage`.
@@ -303,6 +313,14 @@ class MessengerAsyncStub(MessengerStub):
     """
     SetTopic: _aio.UnaryUnaryMultiCallable[_messaging_pb2.SetTopicRequest, _messaging_pb2.ChannelResponse]  # type: ignore[assignment]
     """Sets the topic of a public or private channel."""
+    SetChannelMetadata: _aio.UnaryUnaryMultiCallable[_messaging_pb2.SetChannelMetadataRequest, _messaging_pb2.ChannelResponse]  # type: ignore[assignment]
+    """Merges entries into a private channel's metadata. It is for the channel's owner, and for holders of
+    `conversations: [access]`.
+    """
+    ListConversations: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ListConversationsRequest, _messaging_pb2.ListConversationsResponse]  # type: ignore[assignment]
+    """Lists the reader's private and direct channels that are not archived. The one with the newest message comes first,
+    and empty ones come last.
+    """
     WatchChannels: _aio.UnaryStreamMultiCallable[_messaging_pb2.WatchChannelsRequest, _messaging_pb2.WatchChannelsResponse]  # type: ignore[assignment]
     """Streams every channel that the reader may read, and then each one that changes."""
     JoinChannel: _aio.UnaryUnaryMultiCallable[_messaging_pb2.JoinChannelRequest, _messaging_pb2.ChannelResponse]  # type: ignore[assignment]
@@ -582,7 +600,8 @@ class MessengerServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_messaging_pb2.ChannelResponse, _abc.Awaitable[_messaging_pb2.ChannelResponse]]:
         """Adds people to a channel.
-        - In a private channel, any member may add others. Each new member gets a JOINED message.
+        - In a private channel, its owner and bots may add others. Other members need `create`, `manage` or `access` of
+          `conversations`. Each new member gets a JOINED message.
         - In a public channel, the caller needs `send`. The people join as with JoinChannel, and no message is written.
           Fails with CANNOT_READ if one of them is disabled, or has no role that may read the channel.
         - Adding a guest to a public channel needs `read` and `manage`.
@@ -624,6 +643,26 @@ class MessengerServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_messaging_pb2.ChannelResponse, _abc.Awaitable[_messaging_pb2.ChannelResponse]]:
         """Sets the topic of a public or private channel."""
+
+    @_abc_1.abstractmethod
+    def SetChannelMetadata(
+        self,
+        request: _messaging_pb2.SetChannelMetadataRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.ChannelResponse, _abc.Awaitable[_messaging_pb2.ChannelResponse]]:
+        """Merges entries into a private channel's metadata. It is for the channel's owner, and for holders of
+        `conversations: [access]`.
+        """
+
+    @_abc_1.abstractmethod
+    def ListConversations(
+        self,
+        request: _messaging_pb2.ListConversationsRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.ListConversationsResponse, _abc.Awaitable[_messaging_pb2.ListConversationsResponse]]:
+        """Lists the reader's private and direct channels that are not archived. The one with the newest message comes first,
+        and empty ones come last.
+        """
 
     @_abc_1.abstractmethod
     def WatchChannels(
