@@ -222,7 +222,7 @@ export interface SubscribeOptions {
   afterSequence?: string | number | bigint;
   liveOnly?: boolean;
   encoding?: '' | 'text' | 'base64';
-  /** Adds onPresence and onSignal. */
+  /** Adds onPresence, onSignal and onReads. */
   presence?: boolean;
   /** Who is in the channel as long as the subscription is open. */
   userId?: string;
@@ -253,6 +253,8 @@ export interface SubscriptionHandlers {
   onPresence?(presence: Presence, subscription: Subscription): void;
   /** What SendSignal has sent. */
   onSignal?(signal: Signal, subscription: Subscription): void;
+  /** Read marks that have moved, in a channel with `sharesReads`. ListChannelMembers has all of them. */
+  onReads?(reads: { userId: string; sequence: string }[], subscription: Subscription): void;
 }
 
 export interface Subscription {
@@ -588,9 +590,10 @@ export class Client {
    * With `badgesOnly`, reactions, thread-only replies and the joins of others are not reported.
    * With `withHidden`, the changes of hidden direct channels come with `isHidden`. `channels` still leaves them out.
    * With `withPermissions`, each channel has `permissions`, and is reported again when they change.
+   * With `defersEndUsers`, a channel with `hasEndUsers` is reported only once it changes.
    */
   watchChannels(options?: { readerId?: string; prefix?: string; joinedOnly?: boolean; badgesOnly?: boolean; withHidden?: boolean;
-    withPermissions?: boolean }, handlers?: ChannelWatchHandlers): ChannelWatch;
+    withPermissions?: boolean; defersEndUsers?: boolean }, handlers?: ChannelWatchHandlers): ChannelWatch;
   unsubscribe(subscription: Subscription | ChannelWatch): void;
   wake(): void;
   close(): void;

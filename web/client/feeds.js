@@ -112,7 +112,7 @@ export class Subscription extends Feed {
 
 // The channels that a reader may read.
 export class ChannelWatch extends Feed {
-  /** @type {Map<string, {channel: object, unread?: object}>} by channel id */
+  /** @type {Map<string, {channel: {hasEndUsers?: boolean}, unread?: object}>} by channel id */
   channels = new Map();
   inboxUnread = 0;
   hasRetentionChanged = false; // according to the latest response
@@ -121,9 +121,10 @@ export class ChannelWatch extends Feed {
   #unconfirmed = new Set();
 
   /** @param {Owner} client @param {Record<string, unknown>} options @param {Handlers} handlers */
-  constructor(client, { readerId = '', prefix = '', joinedOnly, badgesOnly, withHidden, withPermissions }, handlers) {
+  constructor(client, options, handlers) {
     super(client, handlers);
-    this.params = { readerId, prefix, joinedOnly, badgesOnly, withHidden, withPermissions };
+    const { readerId = '', prefix = '', joinedOnly, badgesOnly, withHidden, withPermissions, defersEndUsers } = options;
+    this.params = { readerId, prefix, joinedOnly, badgesOnly, withHidden, withPermissions, defersEndUsers };
   }
 
   request() {
@@ -132,12 +133,15 @@ export class ChannelWatch extends Feed {
 
   begin() {
     this.isComplete = false;
+    // The new list will lack the deferred channels, which does not mean that they are gone.
+    if (this.params.defersEndUsers)
+      for (const [id, { channel }] of this.channels) if (channel.hasEndUsers) this.channels.delete(id);
     this.#unconfirmed = new Set(this.channels.keys());
   }
 
   /**
    * Returns the changes, with one more for each channel that a complete list no longer has.
-   * @typedef {{channel: {channelId: string}, unread?: object, isGone?: boolean, isHidden?: boolean}} Change
+   * @typedef {{channel: {channelId: string, hasEndUsers?: boolean}, unread?: object, isGone?: boolean, isHidden?: boolean}} Change
    * @param {{changes?: Change[], isComplete?: boolean, inboxUnread?: number, hasRetentionChanged?: boolean}} page
    */
   advance({ changes = [], isComplete = false, inboxUnread = 0, hasRetentionChanged = false }) {

@@ -13,6 +13,7 @@ function notified(connection, method, params) {
   else if (method === 'ended') subscriptions.onEnded(params);
   else if (method === 'presence') subscriptions.onPresence(params);
   else if (method === 'signal') subscriptions.onSignal(params);
+  else if (method === 'reads') subscriptions.onReads(params);
   else if (method === 'tokenExpiring') login.planRenewal(Number(params.inMs) || 0);
   else if (method === 'rolesChanged') events.emit('identity', params);
   else if (method !== 'heartbeat') events.emit('notification', { method, params });

@@ -110,6 +110,11 @@ export class Subscriptions {
   }
 
   /** @param {Notification} notification */
+  onReads({ subscription: id, reads }) {
+    this.#byId.get(id)?.tell('onReads', reads);
+  }
+
+  /** @param {Notification} notification */
   onEnded({ subscription: id, code, data }) {
     const feed = this.#byId.get(id);
     const status = data?.status ?? statusName(code);
