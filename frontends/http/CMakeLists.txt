@@ -47,7 +47,7 @@ add_custom_command(
   COMMAND ${CMAKE_COMMAND} -D ROOT=${WEB} -D MORE=${OPENAPI} -D GZIP=${LIBDEFLATE_GZIP}
           -D ESBUILD=${ESBUILD} -D OUTPUT=${EMBEDDED_FILES}
           -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
-  DEPENDS ${WEB_FILES} ${OPENAPI} embed.cmake bundle.cmake
+  DEPENDS ${WEB_FILES} ${OPENAPI} embed.cmake bundle.cmake chat_element.cmake
   VERBATIM)
 target_sources(raftogram_frontend_http PRIVATE ${EMBEDDED_FILES})
 target_include_directories(raftogram_frontend_http PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

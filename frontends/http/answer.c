@@ -92,6 +92,12 @@ static void append_page_fields(struct answer *answer, struct buf *out)
 static void append_origin_fields(const struct session *session, struct buf *out)
 {
     const struct answer *answer = &session->answer;
+    if (answer->is_public) {
+        buf_append_text(out, "vary: Accept-Encoding\r\n"
+                             "access-control-allow-origin: *\r\n"
+                             "cross-origin-resource-policy: cross-origin\r\n");
+        return;
+    }
     if (answer->is_immutable) {
         /* Only our own page reads it, with and without an Origin. One cached copy serves both. */
         buf_append_text(out, "vary: Accept-Encoding\r\n");

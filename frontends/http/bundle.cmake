@@ -1,5 +1,5 @@
-# bundle(WEB OUT HASH): makes OUT/index.html, OUT/static-VERSION/, OUT/raftogram.js, the service
-# worker and the scripts of single sign-on of the modules in WEB, with ESBUILD. VERSION is a digest of
+# bundle(WEB OUT HASH): makes OUT/index.html, OUT/static-VERSION/, OUT/raftogram.js, OUT/embed.js, the
+# service worker and the scripts of single sign-on of the modules in WEB, with ESBUILD. VERSION is a digest of
 # that folder's files, so they never change under their URLs. Sets HASH to the SHA-256 of the inline
 # script of index.html, in hexadecimal. docs/design/web.md has the rules that the sources follow.
 
@@ -145,6 +145,8 @@ function(bundle_service_worker stage out)
   esbuild(${stage} service_worker.js --minify --outfile=${out}/service_worker.js)
 endfunction()
 
+include(${CMAKE_CURRENT_LIST_DIR}/chat_element.cmake)
+
 function(digest_folder folder digest_name)
   file(GLOB names RELATIVE ${folder} ${folder}/*)
   foreach(name IN LISTS names)
@@ -159,12 +161,16 @@ endfunction()
 function(bundle web out hash_name)
   set(stage ${out}.sources)
   set(files ${out}/files)
-  file(REMOVE_RECURSE ${stage} ${out})
+  file(REMOVE_RECURSE ${stage} ${out} ${out}.chat)
   file(COPY ${web}/ DESTINATION ${stage} NO_SOURCE_PERMISSIONS)
   # Otherwise esbuild obeys those of the folders above, wherever the build is.
   file(WRITE ${stage}/package.json "{\"type\": \"module\"}")
   file(WRITE ${stage}/tsconfig.json "{}")
   file(READ ${stage}/index.html page)
+
+  file(COPY ${stage}/ DESTINATION ${out}.chat)
+  bundle_chat_element(${out}.chat ${out})
+  file(REMOVE_RECURSE ${out}.chat)
 
   flatten(${stage})
   bundle_scripts(${stage} ${files})

@@ -77,6 +77,7 @@ struct answer {
     struct bytes shared;       /* replaces `body`; lives as long as the program */
     bool has_etag;
     bool is_immutable; /* its URL never has other content */
+    bool is_public;    /* a page of any origin may read it */
     char etag[STATIC_ETAG_BYTES];
     struct buf policy; /* Content-Security-Policy; empty: none */
 };

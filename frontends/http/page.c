@@ -93,7 +93,11 @@ static int find_content(struct http_frontend *frontend, const struct request *re
                         struct answer *answer)
 {
     const char *root = frontend->options.web_root;
-    if (root != NULL && root[0] != '\0') {
+    /* The embedded chat exists only as the build bundles it. Every page may load it, so that it can
+     * say when an origin is not allowed. */
+    answer->is_public = strcmp(request->path, "/embed.js") == 0;
+    bool is_of_chat = answer->is_public || strncmp(request->path, "/embed/", 7) == 0;
+    if (root != NULL && root[0] != '\0' && !is_of_chat) {
         return static_read(root, request->path, &answer->body);
     }
     return find_embedded(request, answer);

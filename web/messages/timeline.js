@@ -17,6 +17,7 @@ import { messageExcerpt } from './excerpts.js';
 import { arrange } from './message_view.js';
 import { nameText } from '../people/names.js';
 import { viewerClosed } from '../files/attachments.js';
+import { onDemand } from '../lib/on_demand.js';
 import { outage } from '../lib/outage.js';
 import { continues, entriesOf, firstOf, lastOf, leadsTo } from '../offline/tail.js';
 import { Reading } from './reading.js';
@@ -31,6 +32,8 @@ import { redirect } from '../lib/trail.js';
 import { isProvisional } from '../people/new_directs.js';
 import { showTopDay } from './top_day.js';
 import { sentences, t, tn } from '../languages/translate.js';
+
+const withReceipts = onDemand(() => import('./receipts.js'), { isOptional: true });
 
 const PAGE = 50;
 const STEP = 20; // messages read at once while one scrolls: they are laid out in one frame
@@ -91,6 +94,7 @@ export class Timeline extends EventTarget {
   #subscription = null;
   #transcript = null;
   #reading = null;
+  #receipts = null; // in a channel that shares its read marks
   #items = []; // the rows that are shown
   #range = { first: 1, last: 0 }; // the sequences of the window, with those that are not shown
   #marked = 0; // the message that a link has led to
@@ -214,9 +218,12 @@ export class Timeline extends EventTarget {
     this.#subscription = this.#client.subscribe(channelId, options, {
       onPresence: (presence) => { if (isOpen()) this.#people.changed(presence); },
       onSignal: (signal) => { if (isOpen()) this.#people.signalled(signal); },
+      onReads: (reads) => { if (isOpen()) this.#receipts?.moved(reads); },
       onMessages: (messages) => { if (isOpen()) this.#arrived(messages); },
       onState: async (state, subscription) => {
         if (state !== 'live' || !isOpen()) return;
+        this.#receipts = null; // marks may have moved in the meantime
+        this.scheduleSettle();
         if (visit) {
           if (!wasLive) this.#catchUp(visit, Number(subscription.lastSequence), counting);
           wasLive = true;
@@ -261,6 +268,7 @@ export class Timeline extends EventTarget {
     this.#subscription = null;
     this.#transcript = null;
     this.#reading = null;
+    this.#receipts = null;
     open.channelId = null;
     open.isMissing = false;
     this.#latest = 0;
@@ -856,6 +864,7 @@ export class Timeline extends EventTarget {
     if (!this.#isReady) return;
     this.#divide();
     this.#placeAsides();
+    if (this.#channelOf(this.#channelId)?.sharesReads) withReceipts((module) => this.#showReceipts(module));
     this.#isAtBottom ||= this.#reachesEnd && this.#region.clientHeight > 0 && this.#distanceToBottom < 1; // rows may have gone
     this.#jump.hidden = this.#isAtBottom && this.#reachesEnd;
     this.#hasAsideBelow &&= !this.#jump.hidden;
@@ -869,6 +878,12 @@ export class Timeline extends EventTarget {
     if (this.#region.scrollTop < NEAR_PX && this.#range.first > this.firstKept) this.#loadMore('older');
     if (this.#distanceToBottom < NEAR_PX && !this.#reachesEnd) this.#loadMore('newer');
     this.#saveTimer ??= setTimeout(() => this.#savePlace(), SAVE_MS);
+  }
+
+  #showReceipts({ Receipts }) {
+    if (!this.#isReady) return;
+    this.#receipts ??= new Receipts({ client: this.#client, channelId: this.#channelId, readerId: this.#person.name, onChange: this.scheduleSettle });
+    this.keepingPlace(() => this.#receipts.show(this.#items));
   }
 
   #edgeText() {
