@@ -5,6 +5,7 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/plural.h"
+#include "metadata/metadata.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -191,6 +192,11 @@ static void print_channel(const Raftogram__V1__Channel *channel, const char *own
         table_add_text(&table, "creator");
         table_add_text(&table, channel->creator_id);
     }
+    if (channel->n_metadata > 0) {
+        table_add_text(&table, "metadata");
+        metadata_add_cell(&table, &channel->base);
+    }
+    add_if_set(&table, "shares reads", channel->shares_reads);
     add_if_set(&table, "default", channel->is_default);
     add_if_set(&table, "archived", channel->is_archived);
     table_print(&table);

@@ -11,6 +11,7 @@
 #include "cli/field.h"
 #include "client/pager.h"
 #include "files/attachments.h"
+#include "metadata/metadata.h"
 #include "verbs.h"
 
 #include <stdio.h>
@@ -138,6 +139,9 @@ int conversation_create(struct cluster *cluster, const struct arguments *argumen
     request.n_member_ids = users.count;
     request.history =
         arguments->is_since_join ? RAFTOGRAM__V1__HISTORY__SINCE_JOIN : RAFTOGRAM__V1__HISTORY__ALL;
+    request.shares_reads = (arguments->options & OPTION(SHARES_READS)) != 0;
+    SCOPED(arena) arena = {};
+    metadata_take_flags(&arena, &request.base, arguments);
     channel_set_retention(arguments, &retention);
     request.retention = (arguments->options & OPTIONS_OF_RETENTION) != 0 ? &retention : NULL;
     return conversation_change(cluster, arguments, CALL_REPEATABLE, "CreatePrivateChannel", "",
@@ -259,12 +263,23 @@ int conversation_remove_member(struct cluster *cluster, const struct arguments *
 
 /* ---- members ---- */
 
+static bool has_read_mark(const Raftogram__V1__ChannelMember *member)
+{
+    return member->receipt_case == RAFTOGRAM__V1__CHANNEL_MEMBER__RECEIPT_READ_SEQUENCE;
+}
+
+/* Only a channel that shares reads has the last column. */
+#define MEMBER_COLUMNS_WITHOUT_READS 3
+
 static void add_member(struct table *table, const void *item)
 {
     const Raftogram__V1__ChannelMember *member = item;
     table_add_text(table, member->user_id);
     table_add_text(table, member->is_owner ? "owner" : "member");
     table_add_number(table, member->first_sequence);
+    if (table->columns > MEMBER_COLUMNS_WITHOUT_READS) {
+        table_add_number(table, has_read_mark(member) ? member->read_sequence : 0);
+    }
 }
 
 int conversation_list_members(struct cluster *cluster, const struct arguments *arguments)
@@ -279,10 +294,18 @@ int conversation_list_members(struct cluster *cluster, const struct arguments *a
                  .what = "channel",
                  .name = request.channel_id},
         .is_json = arguments->is_json,
-        .table = TABLE("USER", "ROLE", "FIRST"),
+        .table = TABLE("USER", "ROLE", "FIRST", "READ"),
         .add_row = add_member,
     };
-    return pager_print(&pager);
+    while (pager_next(&pager)) {
+        const Raftogram__V1__ListChannelMembersResponse *page = pager.page;
+        const bool is_first = pager.count == page->n_members;
+        if (is_first && (page->n_members == 0 || !has_read_mark(page->members[0]))) {
+            pager.table.columns = MEMBER_COLUMNS_WITHOUT_READS;
+        }
+        pager_print_page(&pager);
+    }
+    return pager_print_end(&pager, "");
 }
 
 /* ---- dm ---- */
@@ -324,6 +347,10 @@ static int run_dm(struct cluster *cluster, const struct arguments *arguments)
         complain("-id needs a TEXT; see raftogramctl dm -h");
         return EXIT_USAGE;
     }
+    if (arguments->metadata.count > 0 && !has_text && !has_files) {
+        complain("-metadata needs a TEXT; see raftogramctl dm -h");
+        return EXIT_USAGE;
+    }
     /* Checked first, so that the others do not get an empty conversation. */
     if (has_text && arguments->operands[1][0] == '\0' && arguments->id == NULL && !has_files) {
         complain("the text is empty; to send an empty message, give -id");
@@ -363,6 +390,7 @@ const struct verb verb_dm = {
             "              the direct channel, for history and tail.\n"
             "  -file FILE  attaches a file, and -name names it, as for send\n"
             "  -id ID      the client message id, as for send\n"
+            "  -metadata KEY=VALUE  an entry of the message's metadata, as for send\n"
             "\n"
             "The same people always have the same channel. It is created on first use.\n"
             "\n"
@@ -371,6 +399,6 @@ const struct verb verb_dm = {
             "  raftogramctl tail \"$(raftogramctl dm bob)\"\n",
     .operands_min = 1,
     .operands_max = 2,
-    .options = OPTION(ID) | OPTION(FILE) | OPTION(NAME),
+    .options = OPTION(ID) | OPTION(FILE) | OPTION(NAME) | OPTION(METADATA),
     .run = run_dm,
 };

@@ -13,6 +13,7 @@
 #include "cli/prompt.h"
 #include "client/pager.h"
 #include "make_private/make_private.h"
+#include "metadata/metadata.h"
 #include "policy/policy.h"
 #include "raftogram/v1/messaging.pb-c.h"
 #include "retention/policy.h"
@@ -31,7 +32,9 @@
 #define OPTIONS_OF_LIST                                                                \
     (OPTION(PREFIX) | OPTION(LIMIT) | OPTION(WATCH) | OPTION(JOINED) | OPTION(QUERY) | \
      OPTIONS_OF_FILTER)
-#define OPTIONS_OF_PRIVATE (OPTION(PRIVATE) | OPTION(MEMBERS) | OPTION(TOPIC) | OPTION(HISTORY))
+#define OPTIONS_OF_PRIVATE                                                                    \
+    (OPTION(PRIVATE) | OPTION(MEMBERS) | OPTION(TOPIC) | OPTION(HISTORY) | OPTION(METADATA) | \
+     OPTION(SHARES_READS))
 
 /* ---- channels ---- */
 
@@ -417,6 +420,7 @@ static const struct action actions[] = {
     {"restore", AN_ID, 1, 1, 0, trash_restore},
     {"trashed", "no channel", 0, 0, 0, trash_list},
     {"topic", "CHANNEL TEXT", 2, 2, 0, conversation_set_topic},
+    {"metadata", "CHANNEL KEY=VALUE...", 2, ARGUMENTS_OPERANDS_MAX - 1, 0, metadata_set_on_channel},
     {"members", AN_ID, 1, 1, 0, conversation_list_members},
     {"add", "CHANNEL USER[,...]", 2, ARGUMENTS_OPERANDS_MAX - 1, 0, conversation_add_members},
     {"remove", "CHANNEL USER", 2, 2, 0, conversation_remove_member},
@@ -439,7 +443,8 @@ static int run_channel(struct cluster *cluster, const struct arguments *argument
     if (action == NULL) {
         complain(
             "channel is followed by list, info, create, update, purge, delete, trash, restore, "
-            "trashed, topic, members, add, remove, leave, owner, join, archive, unarchive, policy, "
+            "trashed, topic, metadata, members, add, remove, leave, owner, join, archive, "
+            "unarchive, policy, "
             "private, default or undefault, not by \"%s\"; see raftogramctl channel -h",
             name);
         return EXIT_USAGE;
@@ -474,6 +479,8 @@ const struct verb verb_channel = {
         "    -members USER[,...]       its members, besides you, its owner\n"
         "    -topic TEXT               its topic\n"
         "    -history all|since-join   what later members can read (default: all)\n"
+        "    -metadata KEY=VALUE       an entry of its metadata; may be repeated\n"
+        "    -shares-reads             its members see how far the others have read\n"
         "  update CHANNEL            changes its name or limits\n"
         "    -yes                      does not ask on a terminal before a limit removes messages\n"
         "  purge CHANNEL N|all       removes the messages up to sequence N, or all\n"
@@ -483,9 +490,13 @@ const struct verb verb_channel = {
         "  restore CHANNEL           brings it back from the trash\n"
         "  trashed                   lists the channels that you could restore\n"
         "  topic CHANNEL TEXT        sets the topic, also of a public channel; '' removes it\n"
-        "  members CHANNEL           lists the members; of a public channel, who has joined\n"
-        "  add CHANNEL USER[,...]    adds members; any member may, or in a public channel\n"
-        "                            whoever may send\n"
+        "  metadata CHANNEL KEY=VALUE...\n"
+        "                            sets entries of a private one's metadata; KEY= removes one\n"
+        "  members CHANNEL           lists the members, with their read marks if it shares them;\n"
+        "                            of a public channel, who has joined\n"
+        "  add CHANNEL USER[,...]    adds members; the owner, bots and members with "
+        "conversations:\n"
+        "                            [create] may, or in a public channel whoever may send\n"
         "  remove CHANNEL USER       removes a member; the owner may, or in a public channel\n"
         "                            its creator or a holder of manage\n"
         "  leave CHANNEL             undoes join, or removes you from a private channel, which\n"
@@ -517,8 +528,9 @@ const struct verb verb_channel = {
     .options =
         OPTIONS_OF_LIST | OPTION(YES) | OPTION(NAME) | OPTIONS_OF_RETENTION | OPTIONS_OF_PRIVATE,
     .exclusive = {OPTION(LIMIT) | OPTION(WATCH), OPTION(QUERY) | OPTION(WATCH)},
-    .first_operand = "list|info|create|update|purge|delete|trash|restore|trashed|topic|members|add|"
-                     "remove|leave|owner|"
-                     "join|archive|unarchive|policy|private|default|undefault",
+    .first_operand =
+        "list|info|create|update|purge|delete|trash|restore|trashed|topic|metadata|members|add|"
+        "remove|leave|owner|"
+        "join|archive|unarchive|policy|private|default|undefault",
     .run = run_channel,
 };

@@ -188,6 +188,10 @@ static int take_option(struct arguments *arguments, enum flag_id id, const char 
         return read_count(arguments, value, "-uses is a number from 1, not ", &arguments->uses);
     case FLAG_RENAME:
         return read_mapping(arguments, value, "-rename is OLD=NEW, not ", &arguments->renames);
+    case FLAG_METADATA:
+        return value[0] != '=' && strchr(value, '=') != NULL
+                   ? add_value(&arguments->metadata, value)
+                   : usage_error(arguments, "-metadata is KEY=VALUE, not ", value);
     case FLAG_USER:
         return add_value(&arguments->users, value);
     case FLAG_ALL:
@@ -695,6 +699,7 @@ void arguments_finish(struct arguments *arguments)
     free(arguments->address_text);
     free(arguments->renames.values);
     free(arguments->users.values);
+    free(arguments->metadata.values);
     free(arguments->channel_ids.values);
     repeats_finish(&arguments->repeats);
 }

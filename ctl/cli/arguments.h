@@ -112,6 +112,7 @@ struct arguments {
     int64_t before_unix_ms;
     struct mappings renames;
     struct mappings users;
+    struct mappings metadata;
     struct mappings channel_ids;  /* each -channel */
     const char *backup;           /* a path, as given; NULL: not given */
     const char *hold_id;          /* NULL: not given */

@@ -355,6 +355,14 @@ const struct flag flags[FLAGS_COUNT] = {
     [FLAG_WITHOUT_S3_FILES] = {.name = "without-s3-files",
                                .summary = "leave out the contents of files in S3"},
     [FLAG_KEEP_ACCESS] = {.name = "keep-access", .summary = "restrict nobody who is here already"},
+    [FLAG_ALL_CONVERSATIONS] = {.name = "all-conversations",
+                                .summary = "of every channel that you own or that has an end user"},
+    [FLAG_METADATA] = {.name = "metadata",
+                       .value = "KEY=VALUE",
+                       .summary = "an entry of the metadata",
+                       .repeat = REPEAT_ADDS},
+    [FLAG_SHARES_READS] = {.name = "shares-reads",
+                           .summary = "its members see how far the others have read"},
 };
 
 const struct flag *flag_of_options(option_set options)

@@ -117,6 +117,9 @@ enum flag_id {
     FLAG_WITHOUT_S3_FILES,
     FLAG_KEEP_ACCESS,
     FLAG_AS_IT_WAS,
+    FLAG_ALL_CONVERSATIONS,
+    FLAG_METADATA,
+    FLAG_SHARES_READS,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags
@@ -124,7 +127,7 @@ enum flag_id {
 #define FLAGS_FIRST_LATE                                                                     \
     FLAG_INVITE, FLAG_FILE, FLAG_FORMAT, FLAG_CREATOR, FLAG_THREAD, FLAG_ACME, FLAG_DRY_RUN, \
         FLAG_REPLICA, FLAG_QUICK, FLAG_WITHOUT, FLAG_GUEST, FLAG_BACKUP_KEY, FLAG_KINDS,     \
-        FLAG_BACKUP, FLAG_HOLD, FLAG_WITHOUT_S3_FILES
+        FLAG_BACKUP, FLAG_HOLD, FLAG_WITHOUT_S3_FILES, FLAG_ALL_CONVERSATIONS
 
 /* Every subcommand takes the flags before this one. The others are options. */
 #define FLAGS_FIRST_OPTION FLAG_AUTHOR

@@ -8,6 +8,7 @@
 #include "cli/field.h"
 #include "cli/output.h"
 #include "client/input.h"
+#include "metadata/metadata.h"
 #include "raftogram/v1/messaging.pb-c.h"
 #include "json/json.h"
 
@@ -41,6 +42,7 @@ struct sending {
     char *author;
     const struct arguments *arguments;
     const char *id;
+    Raftogram__V1__SendMessageRequest first; /* what every message starts as: its metadata */
     struct lines lines;
     uint64_t sent; /* lines */
     uint64_t deduplicated;
@@ -161,7 +163,7 @@ static void add_message(struct sending *sending, struct bytes line)
 {
     warn_if_not_text(sending, line);
     Raftogram__V1__SendMessageRequest *row = &sending->rows[sending->count];
-    raftogram__v1__send_message_request__init(row);
+    *row = sending->first;
     row->channel_id = sending->channel_id;
     row->author_id = sending->author;
     row->payload = field_of_bytes(line);
@@ -178,7 +180,7 @@ static void add_message(struct sending *sending, struct bytes line)
 static void take_batch(struct sending *sending)
 {
     size_t fields = strlen(sending->channel_id) + strlen(sending->author) + sending->id_size +
-                    MESSAGE_FIELDS_BYTES;
+                    MESSAGE_FIELDS_BYTES + protobuf_c_message_get_packed_size(&sending->first.base);
     size_t bytes = 0;
     size_t next;
     struct bytes line;
@@ -342,6 +344,9 @@ int send_lines(struct cluster *cluster, const struct arguments *arguments, const
     sending->arguments = arguments;
     sending->author = field_of_text(author);
     sending->id = id;
+    SCOPED(arena) arena = {};
+    raftogram__v1__send_message_request__init(&sending->first);
+    metadata_take_flags(&arena, &sending->first.base, arguments);
     sending->ids = ids;
     sending->id_size = id_size;
     sending->has_progress = isatty(STDERR_FILENO) == 1;

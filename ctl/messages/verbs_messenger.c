@@ -10,6 +10,7 @@
 #include "files/attachments.h"
 #include "messages/message_output.h"
 #include "messages/send_lines.h"
+#include "metadata/metadata.h"
 #include "raftogram/v1/messaging.pb-c.h"
 #include "verbs.h"
 #include "json/json.h"
@@ -84,6 +85,8 @@ static int send_uploaded(struct cluster *cluster, const struct arguments *argume
     request.n_file_ids = attachments->count;
     request.file_ids = attachments->ids;
     thread_set_reply(arguments, &request);
+    SCOPED(arena) arena = {};
+    metadata_take_flags(&arena, &request.base, arguments);
     const struct cluster_call call = {
         /* The message id makes it idempotent. An empty id turns deduplication off. */
         .kind = request.client_message_id[0] == '\0' ? CALL_ONCE : CALL_REPEATABLE,
@@ -187,6 +190,7 @@ const struct verb verb_send = {
         "              that a repeated send with the same id is not a second message.\n"
         "  -thread N   replies in the thread of message N, which is a root or a reply\n"
         "  -also-in-channel  shows that reply in the channel too\n"
+        "  -metadata KEY=VALUE  an entry of the message's metadata; may be repeated\n"
         "\n"
         "Retries until -timeout, always with the same id. A text that begins with a dash comes\n"
         "after --.\n"
@@ -201,7 +205,7 @@ const struct verb verb_send = {
     .operands_min = 1,
     .operands_max = 2,
     .options = OPTION(AUTHOR) | OPTION(ID) | OPTION(LINES) | OPTION(FILE) | OPTION(NAME) |
-               OPTION(THREAD) | OPTION(ALSO_IN_CHANNEL),
+               OPTION(THREAD) | OPTION(ALSO_IN_CHANNEL) | OPTION(METADATA),
     .exclusive = {OPTION(LINES) | OPTION(FILE)},
     .is_of_channel = true,
     .first_operand = "channel",
