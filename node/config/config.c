@@ -106,6 +106,16 @@ static const struct config_key per_client_keys[] = {
 };
 static const struct config_section per_client_section = SECTION_OF(per_client_keys);
 
+static const struct config_key end_users_keys[] = {
+    NUMBER("sends_per_second", struct config_end_users, sends_per_second, CONFIG_COUNT, 0, 1000000,
+           CONFIG_RESTART, CONFIG_ALL),
+    NUMBER("bytes_per_day", struct config_end_users, bytes_per_day, CONFIG_SIZE, 0, UINT64_MAX,
+           CONFIG_RESTART, CONFIG_ALL),
+    NUMBER("file_bytes", struct config_end_users, file_bytes, CONFIG_SIZE, 0, UINT64_MAX,
+           CONFIG_RESTART, CONFIG_ALL),
+};
+static const struct config_section end_users_section = SECTION_OF(end_users_keys);
+
 #define SECTION_AT(key, place, keys_section, required) \
     {.name = (key),                                    \
      .kind = CONFIG_SECTION,                           \
@@ -132,6 +142,7 @@ static const struct config_key limits_keys[] = {
     NUMBER("memory", struct config_limits, memory_bytes, CONFIG_SIZE, 64 * MIB, 1024 * GIB,
            CONFIG_RESTART, CONFIG_FREE),
     SECTION_AT("per_client", offsetof(struct config_limits, per_client), per_client_section, false),
+    SECTION_AT("end_users", offsetof(struct config_limits, end_users), end_users_section, false),
 };
 static const struct config_section limits_section = SECTION_OF(limits_keys);
 
@@ -437,6 +448,7 @@ static void set_defaults(struct config *config)
         .store_size_bytes = 256 * GIB,
         .memory_bytes = 512 * MIB,
         .per_client = {.connections = 64, .calls = 256, .subscriptions = 1000},
+        .end_users = {.sends_per_second = 10, .bytes_per_day = 5 * MIB, .file_bytes = 50 * MIB},
     };
     config->default_retention.expire_newest = true;
     config->trash_ns = 30 * (86400 * NS_PER_S);

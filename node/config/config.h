@@ -78,6 +78,13 @@ struct config_per_client {
     uint64_t bytes_per_day;
 };
 
+/* What one end user may do. 0: no limit. */
+struct config_end_users {
+    uint64_t sends_per_second;
+    uint64_t bytes_per_day;
+    uint64_t file_bytes;
+};
+
 struct config_limits {
     uint64_t max_payload_bytes; /* at most 3 MiB */
     uint64_t max_frame_bytes;   /* at least 6 * max_payload_bytes + 16 KiB */
@@ -89,6 +96,7 @@ struct config_limits {
     uint64_t store_size_bytes;
     uint64_t memory_bytes; /* that clients can make the process hold */
     struct config_per_client per_client;
+    struct config_end_users end_users;
 };
 
 /* Of new channels that are created without a retention. 0: no limit. */

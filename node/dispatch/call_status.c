@@ -257,9 +257,10 @@ void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_req
                             "too much is in flight: try again later");
         break;
     case NODE_OVER_ALLOWANCE:
-        dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "RATE_LIMITED",
-                            "earlier requests have used up what one person may store in a day "
-                            "(limits.per_client.bytes_per_day): try again later");
+        dispatch_status_set(
+            status, DISPATCH_RESOURCE_EXHAUSTED, "RATE_LIMITED",
+            "earlier requests have used up what one person may store in a day "
+            "(bytes_per_day of limits.per_client or limits.end_users): try again later");
         break;
     case NODE_DISK_FULL:
         if (request->kind == NODE_REQUEST_READ) { /* UNAVAILABLE makes clients fail over */

@@ -303,6 +303,11 @@ static void try_call(struct work *work)
         !is_format_in_use(work) || !has_recent_login(work)) {
         return;
     }
+    if (!allowance_take_rate(work)) {
+        work_end_admission(work);
+        dispatch_finish_work(work, NULL);
+        return;
+    }
     work->is_admitted = true;
     const bool is_next_slice = call->is_continued && work->request.kind == NODE_REQUEST_READ;
     if (!work->is_local && work->start == NULL && !is_next_slice) {

@@ -35,6 +35,13 @@ struct dispatch_client_limits {
     uint64_t bytes_per_day;
 };
 
+/* limits.end_users; 0: no limit. */
+struct dispatch_end_user_limits {
+    uint64_t sends_per_second;
+    uint64_t bytes_per_day;
+    uint64_t file_bytes;
+};
+
 struct dispatch_store_sizes {
     uint64_t bytes;
     uint64_t free_bytes; /* of them: pages that hold nothing, and are used again */
@@ -58,6 +65,7 @@ struct dispatch_options {
     struct job_runner *jobs;   /* must outlive dispatch; NULL: no jobs run */
     int self;                  /* the number that the node has for itself: raft_member */
     struct dispatch_client_limits per_client;
+    struct dispatch_end_user_limits end_users;
     const struct proxies *trusted_proxies; /* NULL: none */
     /* For the links of invites. */
     const char *public_url; /* NULL or "": the node's own http_addr */

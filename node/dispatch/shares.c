@@ -2,6 +2,7 @@
  * limits on calls and uploads bound that queue. */
 #include "dispatch/shares.h"
 
+#include "auth/guest.h"
 #include "base/memory.h"
 #include "chat/accounts/account_command.h"
 #include "chat/accounts/share_queries.h"
@@ -155,11 +156,19 @@ void shares_run(struct work *work, void (*next)(struct work *work))
 
 /* ---- callers ---- */
 
+/* An end user has the lower of two limits. */
+static uint64_t file_limit(const struct dispatch_options *options, const struct principal *caller)
+{
+    const uint64_t common = options->file_share_bytes;
+    const uint64_t own = principal_is_end_user(caller) ? options->end_users.file_bytes : 0;
+    return own != 0 && (common == 0 || own < common) ? own : common;
+}
+
 static uint64_t configured_limit(struct work *work, enum share_kind kind)
 {
     const struct dispatch_options *options = &work->dispatch->options;
     const struct dispatch_caller *caller = &work->call->caller;
-    uint64_t limit = kind == SHARE_FILES            ? options->file_share_bytes
+    uint64_t limit = kind == SHARE_FILES            ? file_limit(options, caller->principal)
                      : kind == SHARE_OUTGOING_HOOKS ? options->outgoing_hook_share
                                                     : options->incoming_hook_share;
     /* Without logins a file has its uploader's address, but a hook has no creator. */

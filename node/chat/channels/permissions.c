@@ -13,6 +13,7 @@ enum who {
     OWNER = 1 << 3,
     HEIR = 1 << 4,
     PRIVATE_MANAGE = 1 << 5,
+    ADDER = 1 << 6, /* a member who is a bot, or holds conversations: [create] */
 
     MANAGERS = MANAGE | CREATOR | OWNER | PRIVATE_MANAGE,
     HOOK_MANAGERS = MANAGE | CREATOR | OWNER,
@@ -61,7 +62,9 @@ static const struct action_row actions[CHANNEL_ACTION_COUNT] = {
            .name = "moderate"),
     ACTION(PURGE, "purge", GRANT_MODERATE, OWNER),
 
-    ACTION(ADD_MEMBERS, "add members", GRANT_SEND, MEMBER | PRIVATE_MANAGE,
+    ACTION(ADD_MEMBERS, NULL, GRANT_SEND, MEMBER | PRIVATE_MANAGE,
+           NO_GUESTS | NOT_DIRECT | NOT_ARCHIVED),
+    ACTION(ADD_OTHERS, "add members", GRANT_SEND, OWNER | ADDER | PRIVATE_MANAGE,
            NO_GUESTS | NOT_DIRECT | NOT_ARCHIVED, .name = "add_members"),
     ACTION(ADD_GUESTS, "add guests", GRANT_READ | GRANT_SEND | GRANT_MANAGE,
            MEMBER | PRIVATE_MANAGE, NO_GUESTS | NOT_DIRECT | NOT_ARCHIVED),
@@ -70,6 +73,7 @@ static const struct action_row actions[CHANNEL_ACTION_COUNT] = {
            ONLY_PRIVATE | NOT_DIRECT),
     ACTION(REMOVE_ERASED, NULL, 0, PRIVATE_MANAGE, ONLY_PRIVATE | NOT_DIRECT | ALSO_IN_TRASH),
     ACTION(SET_OWNER, "set the owner", 0, OWNER | HEIR | PRIVATE_MANAGE, ONLY_PRIVATE | NOT_DIRECT),
+    ACTION(SET_METADATA, "set its metadata", 0, OWNER, NO_GUESTS | ONLY_PRIVATE | NOT_DIRECT),
 
     ACTION(MANAGE, "count as a manager", 0, MANAGERS, NOT_DIRECT),
     /* This differs from MANAGERS in two ways, on which stored commands depend. */
@@ -157,6 +161,7 @@ static bool qualifies_in_private(const struct caller_facts *caller, const struct
     }
     if (caller->is_member && !caller->is_guest) {
         is |= (caller->is_owner ? OWNER : 0) | (caller->is_heir ? HEIR : 0);
+        is |= caller->is_bot || holds(caller, GRANT_PRIVATE_CREATE) ? ADDER : 0;
     }
     return holds(caller, GRANT_PRIVATE_ACCESS) || (is & row->who) != 0;
 }

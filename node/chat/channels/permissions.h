@@ -33,6 +33,7 @@ struct caller_facts {
     bool is_heir;     /* the owner is disabled, and this member is next in line */
     bool is_poster;   /* the channel's policy lists the caller as a poster */
     bool names_other; /* it names somebody else as the author, reader or user */
+    bool is_bot;      /* set only for CHANNEL_ADD_OTHERS (dispatch/access/adding.h) */
 };
 
 struct channel_facts {
@@ -59,12 +60,14 @@ enum channel_action {
     CHANNEL_CURATE,
     CHANNEL_MODERATE,
     CHANNEL_PURGE,
-    CHANNEL_ADD_MEMBERS,
+    CHANNEL_ADD_MEMBERS, /* what apply asks of a command that has passed CHANNEL_ADD_OTHERS */
+    CHANNEL_ADD_OTHERS,
     CHANNEL_ADD_GUESTS,
     CHANNEL_REMOVE_MEMBERS,
     CHANNEL_REMOVE_SELF,
     CHANNEL_REMOVE_ERASED,
     CHANNEL_SET_OWNER,
+    CHANNEL_SET_METADATA,
     CHANNEL_MANAGE,
     CHANNEL_RENAME,
     CHANNEL_SET_RETENTION,

@@ -48,6 +48,7 @@ static void put_usage(struct record_access *records, const struct file *before,
     usage.count += after->state > FILE_DISCARDED;
     usage.count -= before->state > FILE_DISCARDED;
     usage.bytes += after->size_bytes - before->size_bytes;
+    usage.end_user_bytes += file_end_user_bytes(after) - file_end_user_bytes(before);
     RECORDS_PUT(records, &usage, file_usage_record);
     atomic_store(&records->chat->has_files, true);
 }
@@ -168,12 +169,38 @@ static uint64_t count_share(struct record_access *records, struct bytes uploader
     return bytes + (preserved > limit ? preserved - limit : 0);
 }
 
-static bool fits(struct record_access *records, const struct command *command,
-                 const struct file_change *change, struct bytes uploader, uint64_t more_bytes)
+/* Returns COMMAND_OK if the file may grow by so much. */
+static enum command_outcome check_quota(struct record_access *records,
+                                        const struct command *command,
+                                        const struct file_change *change, const struct file *file,
+                                        uint64_t more_bytes)
 {
-    return get_usage(records).bytes + more_bytes <= change->quota_bytes &&
-           (command->share == 0 ||
-            count_share(records, uploader, command->share) + more_bytes <= command->share);
+    const bool is_of_end_user = file->is_of_end_user != 0;
+    const struct file_usage usage = get_usage(records);
+    if (is_of_end_user && usage.end_user_bytes + more_bytes > change->quota_bytes / 2) {
+        return COMMAND_END_USER_FILE_QUOTA;
+    }
+    if (usage.bytes + more_bytes > change->quota_bytes) {
+        return COMMAND_FILE_QUOTA;
+    }
+    if (command->share != 0 &&
+        count_share(records, file->uploader, command->share) + more_bytes > command->share) {
+        return is_of_end_user ? COMMAND_END_USER_FILE_QUOTA : COMMAND_FILE_QUOTA;
+    }
+    return COMMAND_OK;
+}
+
+/* An end user uploads only as a member of a private channel, whose record has their id. */
+static bool is_by_end_user(struct record_access *records, const struct command *command,
+                           const struct overlay_channel *channel)
+{
+    struct channel_member member;
+    struct account account;
+    return records->chat->applier.working.command_format >= COMMAND_END_USERS_FORMAT &&
+           channel != NULL && conversation_is_marked(channel_id(channel)) &&
+           records_get_member(records, apply_life_of(channel), command->guard.subject, &member) &&
+           account_is_id(member.subject) &&
+           records_get_account(records, member.subject, &account) && account_is_end_user(&account);
 }
 
 /* Not for a beginning, in which the leader has lowered both limits by the announced size. */
@@ -253,9 +280,6 @@ static enum command_outcome create(struct record_access *records, const struct c
         return COMMAND_REFUSED;
     }
     const uint64_t ordinal = is_open ? make_room(records, change->uploader) + 1 : 0;
-    if (!fits(records, command, change, change->uploader, change->number)) {
-        return COMMAND_FILE_QUOTA;
-    }
     file = (struct file){
         .state = FILE_UPLOADING,
         .owner = {command->guard.subject, ACCOUNT_KEY_BYTES},
@@ -271,9 +295,14 @@ static enum command_outcome create(struct record_access *records, const struct c
         .length_bytes = is_open ? change->number : 0,
         .ordinal = ordinal,
         .is_spooled = is_open && command->is_of_bucket,
+        .is_of_end_user = is_by_end_user(records, command, channel),
     };
-    put_file(records, change->ids.data, &no_file, &file);
-    return COMMAND_OK;
+    const enum command_outcome outcome =
+        check_quota(records, command, change, &file, change->number);
+    if (outcome == COMMAND_OK) {
+        put_file(records, change->ids.data, &no_file, &file);
+    }
+    return outcome;
 }
 
 static enum command_outcome begin(struct record_access *records, const struct command *command,
@@ -314,9 +343,11 @@ static enum command_outcome write_chunk(struct record_access *records,
     if (change->number < file->chunk_count && records_get(records, key).size > 0) {
         return COMMAND_OK;
     }
-    if (end > file->size_bytes &&
-        !fits(records, command, change, file->uploader, end - file->size_bytes)) {
-        return COMMAND_FILE_QUOTA;
+    const enum command_outcome outcome =
+        end > file->size_bytes ? check_quota(records, command, change, file, end - file->size_bytes)
+                               : COMMAND_OK;
+    if (outcome != COMMAND_OK) {
+        return outcome;
     }
     file->size_bytes = end > file->size_bytes ? end : file->size_bytes;
     file->stored_bytes += chunk.size;
@@ -368,8 +399,10 @@ static enum command_outcome append(struct record_access *records, const struct c
     if (end <= file->size_bytes) {
         return COMMAND_OK;
     }
-    if (!fits(records, command, change, file->uploader, end - file->size_bytes)) {
-        return COMMAND_FILE_QUOTA;
+    const enum command_outcome outcome =
+        check_quota(records, command, change, file, end - file->size_bytes);
+    if (outcome != COMMAND_OK) {
+        return outcome;
     }
     file->size_bytes = end;
     if (data.size > 0) {
@@ -454,8 +487,12 @@ static enum command_outcome upload_object(struct record_access *records,
                                      : outcome;
     }
     uint64_t more_bytes = change->number - file->size_bytes;
-    if ((more_bytes > 0 && !fits(records, command, change, file->uploader, more_bytes)) ||
-        (file->tag.size == 0 && keeps_too_much(records, command, change))) {
+    const enum command_outcome outcome =
+        more_bytes > 0 ? check_quota(records, command, change, file, more_bytes) : COMMAND_OK;
+    if (outcome != COMMAND_OK) {
+        return outcome;
+    }
+    if (file->tag.size == 0 && keeps_too_much(records, command, change)) {
         return COMMAND_FILE_QUOTA;
     }
     file->size_bytes = change->number;

@@ -59,9 +59,10 @@ struct file {
     uint64_t put_ms;     /* when the object became complete */
     uint64_t resumption; /* the highest of its commands */
     /* These three only while it is open. */
-    uint64_t length_bytes; /* that it will have */
-    uint64_t ordinal;      /* among its uploader's open uploads */
-    uint64_t is_spooled;   /* its bytes are on one node, on their way to the bucket */
+    uint64_t length_bytes;   /* that it will have */
+    uint64_t ordinal;        /* among its uploader's open uploads */
+    uint64_t is_spooled;     /* its bytes are on one node, on their way to the bucket */
+    uint64_t is_of_end_user; /* an end user has uploaded it */
 };
 RECORD_TYPE(file_record, struct file, const uint8_t id[FILE_ID_BYTES]);
 /* FILE_CHUNK_BYTES, or fewer in the last one. */
@@ -104,7 +105,12 @@ bool file_is_obsolete(const struct file *file, struct file_home home, uint64_t n
 struct file_usage {
     uint64_t count;
     uint64_t bytes;
+    uint64_t end_user_bytes; /* of those; at most half of the quota */
 };
+static inline uint64_t file_end_user_bytes(const struct file *file)
+{
+    return file->is_of_end_user != 0 ? file->size_bytes : 0;
+}
 /* Never removed. */
 RECORD_TYPE(file_usage_record, struct file_usage, void);
 

@@ -31,6 +31,7 @@ static const struct record_field file_fields[] = {
     RECORD_INTERNAL(file, length_bytes, 0),
     RECORD_INTERNAL(file, ordinal, 0),
     RECORD_INTERNAL(file, is_spooled, 0),
+    RECORD_INTERNAL(file, is_of_end_user, 0),
 };
 
 static bool is_file(const void *value)
@@ -184,8 +185,8 @@ const struct record_type file_record = {
     .name = "file",
     .format = 7,
     .key = {KEY_TAG("ff"), KEY_FILE},
-    .value = {VALUE_STRUCT(file, file_fields), .optional_count = 7, .later_count = 4,
-              .is_valid = is_file},
+    .value = {VALUE_STRUCT(file, file_fields), .optional_count = 8, .later_count = 5,
+              .latest_counts = {1}, .is_valid = is_file},
     .on_export = EXPORTED,
     .if_lost = "left out; its message stays, and so does an object in S3",
     .reconcile = reconcile_files,
@@ -304,6 +305,7 @@ const struct record_type open_upload_record = {
 static const struct record_field usage_fields[] = {
     RECORD_NUMBER(file_usage, count),
     RECORD_NUMBER(file_usage, bytes),
+    RECORD_NUMBER(file_usage, end_user_bytes),
 };
 
 /* It stays after the last file. */
@@ -316,6 +318,7 @@ static void derive_usage(struct checker *checker)
         CHECKER_DECODE(file_record, record, &file);
         usage.count += file.state > FILE_DISCARDED;
         usage.bytes += file.size_bytes;
+        usage.end_user_bytes += file_end_user_bytes(&file);
         exists = true;
     }
     if (exists) {
@@ -327,7 +330,7 @@ const struct record_type file_usage_record = {
     .name = "file usage",
     .format = 7,
     .key = {KEY_TAG("fq")},
-    .value = {VALUE_STRUCT(file_usage, usage_fields)},
+    .value = {VALUE_STRUCT(file_usage, usage_fields), .optional_count = 1},
     .on_export = NOT_EXPORTED,
     .derive = derive_usage,
     .on_erasure = POLICY_UNRELATED,

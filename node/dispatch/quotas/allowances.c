@@ -1,12 +1,14 @@
-/* For each subject, the times at which its allowances are full again, in one table under one lock.
- */
+/* For each subject, the times at which its allowances are full again. End users have a table of
+ * their own, so that they evict nobody else. */
 #include "dispatch/quotas/allowances.h"
 
+#include "auth/guest.h"
 #include "base/errors.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "chat/command_type.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/sends.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,13 +22,41 @@
 #define LOG_INTERVAL_NS (NS_PER_S * 3600) /* of one subject's refusals */
 #define HOLDERS_MAX 100000       /* beyond it, the one that has been idle longest is forgotten */
 #define DEBT_NS_MAX (7 * DAY_NS) /* of one command */
+#define BURST_S 5                /* an end user may use the rate of so many seconds at once */
+#define OTHER_WRITES_PER_SEND 5
 
 enum allowance_kind {
     ALLOWANCE_CHANNELS,
     ALLOWANCE_BYTES,
     /* Counted apart, so that whoever has a hook's URL cannot silence its creator. */
     ALLOWANCE_HOOK_BYTES,
+    ALLOWANCE_END_USER_BYTES,
+    ALLOWANCE_SENDS,
+    /* Counted apart, so that typing and reading cannot keep an end user from sending. */
+    ALLOWANCE_OTHER_WRITES,
     ALLOWANCE_KINDS,
+};
+
+static const struct {
+    uint64_t period_ns; /* in which it refills completely */
+    const char *section;
+    const char *key;
+    const char *rule;
+} kinds[ALLOWANCE_KINDS] = {
+    [ALLOWANCE_CHANNELS] =
+        {DAY_NS, "per_client", "channels_per_day",
+         "one person may create or add members to only so many channels in a day"},
+    [ALLOWANCE_BYTES] = {DAY_NS, "per_client", "bytes_per_day",
+                         "one person may send only so much in a day"},
+    [ALLOWANCE_HOOK_BYTES] = {DAY_NS, "per_client", "bytes_per_day",
+                              "one person may send only so much in a day"},
+    [ALLOWANCE_END_USER_BYTES] = {DAY_NS, "end_users", "bytes_per_day",
+                                  "an end user may send only so much in a day"},
+    [ALLOWANCE_SENDS] = {BURST_S * NS_PER_S, "end_users", "sends_per_second",
+                         "an end user may send only so many messages in a second"},
+    [ALLOWANCE_OTHER_WRITES] =
+        {BURST_S * NS_PER_S, "end_users", "sends_per_second",
+         "an end user may send only so many signals and changes in a second"},
 };
 
 struct holder {
@@ -38,18 +68,33 @@ struct holder {
     uint64_t full_ns[ALLOWANCE_KINDS];
 };
 
+struct holders {
+    struct holder *table;
+    struct list by_use; /* by used_ns */
+};
+
 struct allowances {
     pthread_mutex_t lock;
-    struct holder *table;
-    struct list holders; /* by used_ns */
+    struct holders end_users;
+    struct holders others;
 };
 
 struct allowances *allowances_create(void)
 {
     struct allowances *allowances = NEW(struct allowances);
     pthread_mutex_init(&allowances->lock, NULL);
-    list_init(&allowances->holders);
+    list_init(&allowances->end_users.by_use);
+    list_init(&allowances->others.by_use);
     return allowances;
+}
+
+static void forget_all(struct holders *holders)
+{
+    HASH_CLEAR(by_key, holders->table);
+    struct list *link;
+    while ((link = list_pop_front(&holders->by_use)) != NULL) {
+        free(LIST_ENTRY(link, struct holder, link));
+    }
 }
 
 void allowances_destroy(struct allowances *allowances)
@@ -57,47 +102,48 @@ void allowances_destroy(struct allowances *allowances)
     if (allowances == NULL) {
         return;
     }
-    HASH_CLEAR(by_key, allowances->table);
-    struct list *link;
-    while ((link = list_pop_front(&allowances->holders)) != NULL) {
-        free(LIST_ENTRY(link, struct holder, link));
-    }
+    forget_all(&allowances->end_users);
+    forget_all(&allowances->others);
     pthread_mutex_destroy(&allowances->lock);
     free(allowances);
 }
 
 /* ---- the table ---- */
 
-static struct holder *find(struct allowances *allowances, const struct principal *caller)
+static struct holders *holders_of(struct allowances *allowances, const struct principal *caller)
+{
+    return principal_is_end_user(caller) ? &allowances->end_users : &allowances->others;
+}
+
+static struct holder *find(struct holders *holders, const struct principal *caller)
 {
     struct holder *holder;
-    HASH_FIND(by_key, allowances->table, caller->standing.key, ACCOUNT_KEY_BYTES, holder);
+    HASH_FIND(by_key, holders->table, caller->standing.key, ACCOUNT_KEY_BYTES, holder);
     return holder;
 }
 
-static void forget_oldest(struct allowances *allowances, uint64_t now_ns)
+static void forget_oldest(struct holders *holders, uint64_t now_ns)
 {
-    if (allowances->table == NULL) {
+    if (holders->table == NULL) {
         return;
     }
-    struct holder *oldest = LIST_ENTRY(allowances->holders.next, struct holder, link);
+    struct holder *oldest = LIST_ENTRY(holders->by_use.next, struct holder, link);
     if (oldest->used_ns + DAY_NS + DEBT_NS_MAX <= now_ns ||
-        HASH_CNT(by_key, allowances->table) >= HOLDERS_MAX) {
+        HASH_CNT(by_key, holders->table) >= HOLDERS_MAX) {
         list_remove(&oldest->link);
-        HASH_DELETE(by_key, allowances->table, oldest);
+        HASH_DELETE(by_key, holders->table, oldest);
         free(oldest);
     }
 }
 
 /* Returns NULL without memory. */
-static struct holder *add(struct allowances *allowances, const struct principal *caller,
-                          uint64_t now_ns)
+static struct holder *add(struct holders *holders, const struct principal *caller, uint64_t now_ns)
 {
-    forget_oldest(allowances, now_ns);
+    forget_oldest(holders, now_ns);
     struct holder *holder = NEW(struct holder);
     list_init(&holder->link);
     memcpy(holder->key, caller->standing.key, ACCOUNT_KEY_BYTES);
-    HASH_ADD(by_key, allowances->table, key, ACCOUNT_KEY_BYTES, holder);
+    HASH_ADD(by_key, holders->table, key, ACCOUNT_KEY_BYTES, holder);
     if (holder->by_key.tbl == NULL) {
         free(holder);
         return NULL;
@@ -106,7 +152,7 @@ static struct holder *add(struct allowances *allowances, const struct principal 
 }
 
 /* `*owed_ns` is the time in which the allowance is full again after this charge.
- * Errors: ERR_FULL (that is more than a day, and nothing is taken), ERR_NOMEM. */
+ * Errors: ERR_FULL (that is more than its period, and nothing is taken), ERR_NOMEM. */
 static int take(struct allowances *allowances, const struct principal *caller,
                 enum allowance_kind kind, uint64_t cost_ns, uint64_t *owed_ns)
 {
@@ -114,12 +160,13 @@ static int take(struct allowances *allowances, const struct principal *caller,
     int rc = ERR_NOMEM;
     bool is_logged = false;
     pthread_mutex_lock(&allowances->lock);
-    struct holder *holder = find(allowances, caller);
-    holder = holder != NULL ? holder : add(allowances, caller, now_ns);
+    struct holders *holders = holders_of(allowances, caller);
+    struct holder *holder = find(holders, caller);
+    holder = holder != NULL ? holder : add(holders, caller, now_ns);
     if (holder != NULL) {
         uint64_t *full_ns = &holder->full_ns[kind];
         *owed_ns = (*full_ns > now_ns ? *full_ns - now_ns : 0) + cost_ns;
-        rc = *owed_ns <= DAY_NS ? 0 : ERR_FULL;
+        rc = *owed_ns <= kinds[kind].period_ns ? 0 : ERR_FULL;
         if (rc == 0) {
             *full_ns = now_ns + *owed_ns;
         } else {
@@ -128,14 +175,13 @@ static int take(struct allowances *allowances, const struct principal *caller,
         }
         holder->used_ns = now_ns;
         list_remove(&holder->link);
-        list_push_back(&allowances->holders, &holder->link);
+        list_push_back(&holders->by_use, &holder->link);
     }
     pthread_mutex_unlock(&allowances->lock);
     if (is_logged) {
-        log_warn(
-            "dispatch", "a subject has used up a daily allowance",
-            LOG_STR("event", "allowance_used_up"), LOG_STR("subject", caller->subject),
-            LOG_STR("limit", kind == ALLOWANCE_CHANNELS ? "channels_per_day" : "bytes_per_day"));
+        log_warn("dispatch", "a subject has used up an allowance",
+                 LOG_STR("event", "allowance_used_up"), LOG_STR("subject", caller->subject),
+                 LOG_STR("limit", kinds[kind].key));
     }
     return rc;
 }
@@ -150,7 +196,7 @@ static void correct(const struct work *work, enum allowance_kind kind, uint64_t 
         return;
     }
     pthread_mutex_lock(&allowances->lock);
-    struct holder *holder = find(allowances, caller);
+    struct holder *holder = find(holders_of(allowances, caller), caller);
     if (holder != NULL && holder->full_ns[kind] >= taken_ns) {
         holder->full_ns[kind] = holder->full_ns[kind] - taken_ns + cost_ns;
     }
@@ -169,17 +215,13 @@ static uint64_t refill_ns(uint64_t amount, uint64_t per_day, uint64_t max_ns)
 static bool take_for_call(struct work *work, enum allowance_kind kind, uint64_t cost_ns,
                           uint64_t *owed_ns)
 {
-    const bool is_of_channels = kind == ALLOWANCE_CHANNELS;
     int rc = take(work->dispatch->core->allowances, work->call->caller.principal, kind, cost_ns,
                   owed_ns);
     if (rc == ERR_FULL) {
-        const uint64_t wait_s = (*owed_ns - DAY_NS) / NS_PER_S + 1;
+        const uint64_t wait_s = (*owed_ns - kinds[kind].period_ns) / NS_PER_S + 1;
         dispatch_status_set(&work->call->status, DISPATCH_RESOURCE_EXHAUSTED, "RATE_LIMITED",
-                            "one person may %s in a day (limits.per_client.%s): try again in "
-                            "%" PRIu64 " s",
-                            is_of_channels ? "create or add members to only so many channels"
-                                           : "send only so much",
-                            is_of_channels ? "channels_per_day" : "bytes_per_day", wait_s);
+                            "%s (limits.%s.%s): try again in %" PRIu64 " s", kinds[kind].rule,
+                            kinds[kind].section, kinds[kind].key, wait_s);
         work->call->status.retry_after_s = (uint32_t)wait_s;
     } else if (rc != 0) {
         dispatch_status_of_error(rc, &work->call->status);
@@ -195,18 +237,63 @@ static bool is_outcome_unknown(const struct work *work)
 bool allowance_applies(const struct work *work)
 {
     return work->call->caller.principal != NULL && !work_is_granted(work, AUTH_USERS) &&
-           !channel_access_manages_private(work);
+           !channel_access_manages_private(work) && !work_is_granted(work, AUTH_PRIVATE_ACCESS);
+}
+
+/* A press of a button counts as a message, because it wakes a bot. */
+static uint64_t count_sends(const struct dispatch_call *call)
+{
+    size_t count = 0;
+    while (sends_get(call->request, count) != NULL) {
+        count++;
+    }
+    return (call->method->row->flags & METHOD_ASKS_APP) != 0 ? 1 : count;
+}
+
+bool allowance_take_rate(struct work *work)
+{
+    struct dispatch_call *call = work->call;
+    const uint64_t per_second = work->dispatch->options.end_users.sends_per_second;
+    /* Each chunk of an upload is a call, and the quota limits those. */
+    const bool is_counted = call->method->is_mutation && call->method->id != DISPATCH_UPLOAD_FILE;
+    if (!principal_is_end_user(call->caller.principal) || per_second == 0 || !is_counted ||
+        work->charge.has_taken_rate) {
+        return true;
+    }
+    work->charge.has_taken_rate = true;
+    const uint64_t sends = count_sends(call);
+    if (sends > BURST_S * per_second) {
+        dispatch_status_set(&call->status, DISPATCH_RESOURCE_EXHAUSTED, "RATE_LIMITED",
+                            "an end user may send at most %" PRIu64 " messages at once "
+                            "(limits.end_users.sends_per_second): use smaller batches",
+                            BURST_S * per_second);
+        return false;
+    }
+    uint64_t owed_ns = 0;
+    return sends > 0 ? take_for_call(work, ALLOWANCE_SENDS, sends * NS_PER_S / per_second, &owed_ns)
+                     : take_for_call(work, ALLOWANCE_OTHER_WRITES,
+                                     NS_PER_S / (OTHER_WRITES_PER_SEND * per_second), &owed_ns);
+}
+
+static uint64_t bytes_per_day_of(const struct work *work)
+{
+    const struct dispatch_options *options = &work->dispatch->options;
+    return principal_is_end_user(work->call->caller.principal) ? options->end_users.bytes_per_day
+                                                               : options->per_client.bytes_per_day;
 }
 
 static enum allowance_kind bytes_kind_of(const struct work *work)
 {
+    if (principal_is_end_user(work->call->caller.principal)) {
+        return ALLOWANCE_END_USER_BYTES;
+    }
     return (work->call->method->row->flags & METHOD_OWN_WINDOW) != 0 ? ALLOWANCE_HOOK_BYTES
                                                                      : ALLOWANCE_BYTES;
 }
 
 bool allowance_reserve_bytes(struct work *work)
 {
-    const uint64_t per_day = work->dispatch->options.per_client.bytes_per_day;
+    const uint64_t per_day = bytes_per_day_of(work);
     if (per_day == 0 || (work->call->method->row->flags & METHOD_NO_ALLOWANCE) != 0) {
         return true;
     }
@@ -248,7 +335,7 @@ void allowance_settle_bytes(struct work *work)
     const uint64_t bytes = stored_bytes_of(work) + work->request.charge.late_bytes;
     if (bytes != work->request.charge.reserved_bytes) {
         correct(work, bytes_kind_of(work), work->charge.bytes_ns,
-                refill_ns(bytes, work->dispatch->options.per_client.bytes_per_day, DEBT_NS_MAX));
+                refill_ns(bytes, bytes_per_day_of(work), DEBT_NS_MAX));
     }
     work->charge.bytes_ns = 0;
 }

@@ -1,6 +1,7 @@
-/* What one subject may add to the store in a day, through this node: limits.per_client. An
- * allowance starts full, and refills evenly. Callers without a login have none, and neither have
- * holders of `users` or of `manage`. Any thread. */
+/* What one subject may add to the store in a day, through this node (limits.per_client), and how
+ * much and how fast an end user may write (limits.end_users). An allowance starts full, and refills
+ * evenly. Callers without a login have none, and neither have holders of `users`, or of `manage` or
+ * `access` of `conversations`. Any thread. */
 #ifndef RAFTOGRAM_DISPATCH_ALLOWANCES_H
 #define RAFTOGRAM_DISPATCH_ALLOWANCES_H
 
@@ -13,6 +14,7 @@ struct work;
 struct allowance_charge {
     uint64_t channel_ns;
     uint64_t bytes_ns;
+    bool has_taken_rate;
 };
 
 [[nodiscard]] struct allowances *allowances_create(void);
@@ -21,6 +23,9 @@ void allowances_destroy(struct allowances *allowances);
 
 /* False for the callers that have no allowance. */
 bool allowance_applies(const struct work *work);
+/* Counts an end user's write toward their rate, once for a call. False: the call's status says why
+ * not. */
+[[nodiscard]] bool allowance_take_rate(struct work *work);
 /* Takes one channel, at most once for a call. False: the call's status says why not. */
 [[nodiscard]] bool allowance_take_channel(struct work *work);
 /* Before a command is submitted: takes what it is expected to store, and notes that in its request.

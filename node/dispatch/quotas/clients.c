@@ -2,6 +2,7 @@
 #include "dispatch/quotas/clients.h"
 
 #include "auth/auth.h"
+#include "auth/guest.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
@@ -18,13 +19,20 @@
 
 /* Clients that are forgotten when another one comes. */
 #define FORGOTTEN_AT_ONCE 4
-/* Beyond it clients without counts are forgotten, whatever they have spent. */
+/* Beyond it clients of a group without counts are forgotten, whatever they have spent. */
 #define CLIENTS_MAX 100000
 #define SUBJECT_MARK 's' /* begins the key of a subject; an address begins with 'a' */
 #define KEY_BYTES_MAX (1 + AUTH_SUBJECT_BYTES_MAX)
 
+/* End users are a group of their own, so that they evict nobody else. */
+struct client_group {
+    size_t size;
+    struct list idle; /* without counts, kept until they may make a whole burst again */
+};
+
 struct client {
     UT_hash_handle by_key;
+    struct client_group *group;
     struct list idle_link;
     uint64_t idle_since_ns;
     uint32_t counts[CLIENT_SHARES];
@@ -42,7 +50,8 @@ struct clients {
     bool is_counting;
     pthread_mutex_t lock;
     struct client *table;
-    struct list idle; /* without counts, kept until they may make a whole burst again */
+    struct client_group end_users;
+    struct client_group others;
 };
 
 static const char *const share_names[CLIENT_SHARES] = {"connections", "calls", "subscriptions",
@@ -68,7 +77,8 @@ struct clients *clients_create(const struct dispatch_client_limits *limits)
     clients->is_counting = limits->connections > 0 || limits->calls > 0 ||
                            limits->subscriptions > 0 || limits->requests_per_second > 0;
     pthread_mutex_init(&clients->lock, NULL);
-    list_init(&clients->idle);
+    list_init(&clients->end_users.idle);
+    list_init(&clients->others.idle);
     return clients;
 }
 
@@ -76,7 +86,15 @@ static void forget(struct clients *clients, struct client *client)
 {
     list_remove(&client->idle_link);
     HASH_DELETE(by_key, clients->table, client);
+    client->group->size--;
     free(client);
+}
+
+static void forget_idle(struct clients *clients, struct client_group *group)
+{
+    while (!list_is_empty(&group->idle)) {
+        forget(clients, LIST_ENTRY(group->idle.next, struct client, idle_link));
+    }
 }
 
 void clients_destroy(struct clients *clients)
@@ -84,9 +102,8 @@ void clients_destroy(struct clients *clients)
     if (clients == NULL) {
         return;
     }
-    while (!list_is_empty(&clients->idle)) {
-        forget(clients, LIST_ENTRY(clients->idle.next, struct client, idle_link));
-    }
+    forget_idle(clients, &clients->end_users);
+    forget_idle(clients, &clients->others);
     CHECK(clients->table == NULL);
     pthread_mutex_destroy(&clients->lock);
     free(clients);
@@ -127,12 +144,11 @@ static uint64_t refill_ns(const struct clients *clients)
                : clients->burst * NS_PER_S / clients->requests_per_second;
 }
 
-static void forget_some(struct clients *clients, uint64_t now_ns)
+static void forget_some(struct clients *clients, struct client_group *group, uint64_t now_ns)
 {
-    for (int i = 0; i < FORGOTTEN_AT_ONCE && !list_is_empty(&clients->idle); i++) {
-        struct client *client = LIST_ENTRY(clients->idle.next, struct client, idle_link);
-        if (now_ns < client->idle_since_ns + refill_ns(clients) &&
-            HASH_CNT(by_key, clients->table) < CLIENTS_MAX) {
+    for (int i = 0; i < FORGOTTEN_AT_ONCE && !list_is_empty(&group->idle); i++) {
+        struct client *client = LIST_ENTRY(group->idle.next, struct client, idle_link);
+        if (now_ns < client->idle_since_ns + refill_ns(clients) && group->size < CLIENTS_MAX) {
             return;
         }
         forget(clients, client);
@@ -150,7 +166,9 @@ static struct client *find_or_add(struct clients *clients, const struct dispatch
     if (client != NULL) {
         return client;
     }
-    forget_some(clients, now_ns);
+    struct client_group *group =
+        principal_is_end_user(caller->principal) ? &clients->end_users : &clients->others;
+    forget_some(clients, group, now_ns);
     client = calloc(1, sizeof(*client) + size);
     if (client == NULL) {
         return NULL;
@@ -165,6 +183,8 @@ static struct client *find_or_add(struct clients *clients, const struct dispatch
         free(client);
         return NULL;
     }
+    client->group = group;
+    group->size++;
     return client;
 }
 
@@ -178,8 +198,8 @@ static void note_idle(struct clients *clients, struct client *client, uint64_t n
     }
     list_remove(&client->idle_link);
     client->idle_since_ns = now_ns;
-    list_push_back(&clients->idle, &client->idle_link);
-    forget_some(clients, now_ns);
+    list_push_back(&client->group->idle, &client->idle_link);
+    forget_some(clients, client->group, now_ns);
 }
 
 /* ---- limits ---- */

@@ -7,6 +7,7 @@
 #include "base/unconst.h"
 #include "chat/accounts/origins.h"
 #include "chat/activity/activity.h"
+#include "dispatch/access/adding.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_status.h"
 #include "dispatch/login/recent.h"
@@ -41,7 +42,7 @@ static void create_invite_check(struct catch_up *catch_up, const struct dispatch
     }
 }
 
-static void create_invite_start(struct work *work)
+static void create_invite_submit(struct work *work)
 {
     const Raftogram__V1__CreateInviteRequest *request = (const void *)work->call->request;
     if (request->is_mailed && !mail_check_enabled(work)) {
@@ -55,6 +56,27 @@ static void create_invite_start(struct work *work)
     if (!catch_up_await(work->dispatch, &work->catch_up)) {
         work->request.outcome = NODE_OVERLOADED;
         work_finish_with_outcome(work);
+    }
+}
+
+static void create_invite_check_channels(struct work *work)
+{
+    const Raftogram__V1__CreateInviteRequest *request = (const void *)work->call->request;
+    for (size_t i = 0; i < request->n_channel_ids; i++) {
+        if (!adding_check(work, bytes_of_text(request->channel_ids[i]))) {
+            return;
+        }
+    }
+    create_invite_submit(work);
+}
+
+static void create_invite_start(struct work *work)
+{
+    const Raftogram__V1__CreateInviteRequest *request = (const void *)work->call->request;
+    if (request->n_channel_ids > 0) {
+        work_catch_up(work, create_invite_check_channels);
+    } else {
+        create_invite_submit(work);
     }
 }
 

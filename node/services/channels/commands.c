@@ -1,5 +1,6 @@
 /* The leader's checks of the commands of `channels`, and the statuses of their refusals. */
 #include "chat/channels/conversation.h"
+#include "dispatch/access/adding.h"
 #include "dispatch/access/apps.h"
 #include "dispatch/command_rows.h"
 
@@ -23,7 +24,7 @@ const struct command_rule channels_rules[] = {
     {COMMAND_PURGE_CHANNEL, .check = leader_check_target},
     {COMMAND_DELETE_CHANNEL, .check = leader_check_target},
     {COMMAND_CREATE_PRIVATE, .check = check_creation},
-    {COMMAND_ADD_MEMBERS, .check = leader_check_target},
+    {COMMAND_ADD_MEMBERS, .check = adding_check_forwarded},
     {COMMAND_REMOVE_MEMBER, .check = leader_check_target},
     {COMMAND_SET_OWNER, .check = leader_check_target},
     {COMMAND_SET_TOPIC, .check = leader_check_target},

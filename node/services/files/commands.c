@@ -39,6 +39,9 @@ const struct refusal_row files_refusals[] = {
      "the file does not fit into files.quota, or into your share of it "
      "(files.quota_per_user): delete messages with files, or raise the "
      "limit"},
+    {COMMAND_END_USER_FILE_QUOTA, DISPATCH_RESOURCE_EXHAUSTED, "FILE_QUOTA",
+     "the file does not fit into an end user's share (limits.end_users.file_bytes), or into the "
+     "half of files.quota that all of them have: delete messages with files"},
     {COMMAND_TOO_MANY_UPLOADS, DISPATCH_RESOURCE_EXHAUSTED, "FILE_QUOTA",
      "a caller has at most 20 uploads that no message has "
      "attached: send them, or wait an hour until they expire"},

@@ -1,6 +1,7 @@
 /* SetGroupChannels. */
 #include "chat/groups/group_queries.h"
 #include "chat/records/record_queries.h"
+#include "dispatch/access/adding.h"
 #include "services/groups/group_rows.h"
 
 static void list_if_allowed(const struct access_view *view, struct bytes id, struct buf *out)
@@ -44,6 +45,30 @@ static void encode(struct work *work, struct bytes former)
     work->command.failed |= buf_failed(&ids) || buf_failed(&public_ids) || buf_failed(&value);
 }
 
+static bool is_listed(struct bytes former, struct bytes id)
+{
+    uint64_t life;
+    for (struct bytes stored_id; account_list_next_numbered(&former, &life, &stored_id);) {
+        if (bytes_equal(conversation_plain_id(stored_id), id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A channel that stays needs no permission. False: the call has been ended. */
+static bool check_new_channels(struct work *work, struct bytes former)
+{
+    const Raftogram__V1__SetGroupChannelsRequest *request = (const void *)work->call->request;
+    for (size_t i = 0; i < request->n_channel_ids; i++) {
+        const struct bytes id = bytes_of_text(request->channel_ids[i]);
+        if (!is_listed(former, id) && !adding_check(work, id)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void propose(struct work *work)
 {
     const Raftogram__V1__SetGroupChannelsRequest *request = (const void *)work->call->request;
@@ -55,7 +80,7 @@ static void propose(struct work *work)
     encode(work, buf_bytes(&former));
     if (rc != 0) {
         work_finish_with_error(work, rc);
-    } else if (work_prepare_encoded(work)) {
+    } else if (check_new_channels(work, buf_bytes(&former)) && work_prepare_encoded(work)) {
         work_submit(work);
     }
 }

@@ -41,7 +41,7 @@ const NOT_ENGLISH = new Set(
     namesIn('weekday'),
     'um Uhr und oder UTC Tag Tage Jahre', // from Intl
     'raftogram raftogramctl ann desk ticket builds deploy Alertmanager', // names and ids
-    'admin member bot sender monitor backup', // the roles of conf/roles.yaml
+    'admin member bot sender backend monitor backup', // the roles of conf/roles.yaml
     'Chrome Linux', // the device of a session
   ]
     .join(' ')

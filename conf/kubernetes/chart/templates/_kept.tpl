@@ -30,7 +30,7 @@ an upgrade that gives any, and what is forgotten may protect or hold data. */ -}
 {{- $next := fromYaml .config }}
 {{- /* The standard roles are no loss. They fill in for forgotten ones, though, and may have all their keys. */}}
 {{- $presentRoles := dig "auth" "roles" dict $present }}
-{{- if or (deepEqual $standard $presentRoles) (deepEqual (omit $standard "sender") $presentRoles) }}
+{{- if or (deepEqual $standard $presentRoles) (deepEqual (omit $standard "backend") $presentRoles) (deepEqual (omit $standard "backend" "sender") $presentRoles) }}
 {{- $_ := unset $present.auth "roles" }}
 {{- else if and (deepEqual $standard (dig "auth" "roles" dict $next)) (not (dig "auth" "roles" dict $.Values.config)) }}
 {{- $_ := unset $next.auth "roles" }}

@@ -174,6 +174,10 @@ static void add_private(struct line *line)
            !is_for_members &&
                may(line, private, (struct caller_facts){.is_member = true, .is_heir = true}),
            "the heir");
+    const struct caller_facts adder = {GRANT_PRIVATE_CREATE, .is_member = true};
+    const struct caller_facts bot = {.is_member = true, .is_bot = true};
+    add_if(line, !is_for_members && may(line, private, adder), "members with `create`");
+    add_if(line, !is_for_members && may(line, private, bot), "bots that are members");
     add_if(line, may(line, private, (struct caller_facts){.grants = GRANT_PRIVATE_MANAGE}),
            "`manage`");
     add_if(line, may(line, private, (struct caller_facts){.grants = GRANT_PRIVATE_ACCESS}),
