@@ -113,6 +113,8 @@ struct auth_profile {
     const char *email; /* only a verified one */
     const char *oid;   /* Entra ID's id of the person, which is the same for all applications */
     int64_t authenticated_ms; /* auth_time; 0: it has none */
+    /* Of an application's JWT with the claim `end_user`: its `name`, or "". NULL for any other. */
+    const char *end_user_name;
 };
 
 /* Immutable, except for `standing`. Whoever keeps the pointer keeps a reference. */

@@ -36,17 +36,16 @@ static struct principal_guest *create_set(struct bytes channels)
     return guest;
 }
 
-int auth_from_guest(const struct auth_rules *rules, struct principal *credential,
-                    struct bytes channels, struct principal **out)
+static int create_guest(const struct auth_rules *rules, struct principal *credential,
+                        struct bytes subject, struct bytes channels, struct principal **out)
 {
     CHECK(credential->guest == NULL);
     struct principal_guest *guest = create_set(channels);
     struct principal *principal = NULL;
-    int rc = guest == NULL
-                 ? ERR_NOMEM
-                 : principal_create_with(credential->kind, bytes_of_text(credential->subject),
-                                         rules, 0, credential->expires_ms, &credential->profile,
-                                         (struct bytes){0}, &principal);
+    int rc = guest == NULL ? ERR_NOMEM
+                           : principal_create_with(credential->kind, subject, rules, 0,
+                                                   credential->expires_ms, &credential->profile,
+                                                   (struct bytes){0}, &principal);
     if (rc != 0) {
         free(guest);
         return rc;
@@ -58,6 +57,22 @@ int auth_from_guest(const struct auth_rules *rules, struct principal *credential
     principal->guest = guest;
     *out = principal;
     return 0;
+}
+
+int auth_from_guest(const struct auth_rules *rules, struct principal *credential,
+                    struct bytes channels, struct principal **out)
+{
+    return create_guest(rules, credential, bytes_of_text(credential->subject), channels, out);
+}
+
+int auth_from_end_user(const struct auth_rules *rules, struct principal *credential,
+                       struct bytes user_id, struct principal **out)
+{
+    const int rc = create_guest(rules, credential, user_id, (struct bytes){0}, out);
+    if (rc == 0) {
+        (*out)->guest->is_end_user = true;
+    }
+    return rc;
 }
 
 size_t auth_guest_seek(const struct principal_guest *guest, struct bytes id)

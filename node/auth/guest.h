@@ -22,6 +22,15 @@ struct principal_guest {
 [[nodiscard]] int auth_from_guest(const struct auth_rules *rules, struct principal *credential,
                                   struct bytes channels, struct principal **out);
 
+/* Creates an end user: a guest without channels, whose subject is `user_id`. Errors: ERR_NOMEM. */
+[[nodiscard]] int auth_from_end_user(const struct auth_rules *rules, struct principal *credential,
+                                     struct bytes user_id, struct principal **out);
+
+static inline uint32_t auth_guest_cluster_rights(const struct principal_guest *guest)
+{
+    return guest->is_end_user ? 0 : AUTH_GUEST_CLUSTER_RIGHTS;
+}
+
 /* Returns the position of the first channel that is not before `id`; channel_count if none is. */
 size_t auth_guest_seek(const struct principal_guest *guest, struct bytes id);
 bool auth_guest_has(const struct principal_guest *guest, struct bytes id);

@@ -341,7 +341,8 @@ static bool find_roles(const struct auth_rules *rules, const struct principal *p
     case PRINCIPAL_TOKEN:
         *out = principal->role_values.data != NULL ? auth_map_roles(rules, principal->role_values)
                                                    : roles_by_name(rules, principal);
-        return auth_is_jwt_kept(rules, principal);
+        return auth_is_jwt_kept(rules, principal) &&
+               (principal->profile.end_user_name == NULL || rules->accounts.is_enabled);
     case PRINCIPAL_USER:
         user = auth_find_user(rules, bytes_of_text(principal->subject));
         *out = user == NULL ? 0 : user->role_bits;

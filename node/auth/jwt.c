@@ -294,6 +294,11 @@ static const char *list_usernames(const struct check *check, char out[USERNAMES_
     return out;
 }
 
+static bool claims_end_user(const struct check *check)
+{
+    return !check->is_id_token && is_true(json_object_get(check->token->claims, "end_user"));
+}
+
 static enum auth_result create_principal(struct check *check, struct bytes role_values,
                                          struct principal **out)
 {
@@ -310,6 +315,10 @@ static enum auth_result create_principal(struct check *check, struct bytes role_
         profile.oid = find_name(check, "oid");
         profile.authenticated_ms = auth_read_auth_time(check->token->claims);
     }
+    if (claims_end_user(check)) {
+        const char *name = json_string_value(find_claim(check, "name"));
+        profile.end_user_name = name != NULL ? name : "";
+    }
     if (principal_create_with(PRINCIPAL_TOKEN, bytes_of_text(subject), rules,
                               auth_map_roles(rules, role_values), check->expires_ms, &profile,
                               role_values, out) != 0) {
@@ -324,7 +333,14 @@ static enum auth_result create_principal(struct check *check, struct bytes role_
 static enum auth_result admit(struct check *check, int64_t now_ms, struct principal **out)
 {
     SCOPED(buf) values = {};
-    if (!auth_collect_role_values(check->rules, find_roles_claim(check), &values)) {
+    const bool is_end_user = claims_end_user(check);
+    if (is_end_user && !check->rules->accounts.is_enabled) {
+        return refuse(check, AUTH_TOKEN_INVALID, "it has end_user, but auth.accounts is off");
+    }
+    if (is_end_user && is_from_provider(check)) {
+        return refuse(check, AUTH_TOKEN_INVALID, "it has end_user, but iss is auth.oidc.issuer");
+    }
+    if (!is_end_user && !auth_collect_role_values(check->rules, find_roles_claim(check), &values)) {
         return refuse(check, AUTH_TOKEN_INVALID,
                       "the roles claim is not a string, a list of strings or an object");
     }

@@ -34,6 +34,7 @@ int principal_create_with(enum principal_kind kind, struct bytes subject,
         size += strlen(profile->issuer) + strlen(profile->sub) + strlen(profile->usernames) +
                 strlen(profile->name) + strlen(profile->email) + strlen(profile->oid) + 6;
     }
+    size += profile->end_user_name != NULL ? strlen(profile->end_user_name) + 1 : 0;
     for (size_t i = 0; i < rules->role_count; i++) {
         size += (role_bits >> i & 1) != 0 ? strlen(rules->roles[i].name) + 1 : 0;
     }
@@ -59,6 +60,9 @@ int principal_create_with(enum principal_kind kind, struct bytes subject,
         principal->profile.name = copy_text(&text, profile->name);
         principal->profile.oid = copy_text(&text, profile->oid);
         principal->profile.authenticated_ms = profile->authenticated_ms;
+    }
+    if (profile->end_user_name != NULL) {
+        principal->profile.end_user_name = copy_text(&text, profile->end_user_name);
     }
     if (role_values.data != NULL) {
         memcpy(text, role_values.data, role_values.size);

@@ -184,7 +184,7 @@ uint32_t auth_cluster_rights(const struct auth_rules *rules, const struct princi
     }
     CHECK(principal != NULL);
     if (principal->guest != NULL) {
-        return AUTH_GUEST_CLUSTER_RIGHTS;
+        return auth_guest_cluster_rights(principal->guest);
     }
     uint64_t bits = bits_of(rules, principal);
     uint32_t rights = 0;

@@ -264,8 +264,9 @@ void records_put_account(struct record_access *records, const struct account *be
     const struct account none = {0};
     before = before != NULL ? before : &none;
     /* The directory (services/accounts/directory.h) also follows the flags that change rarely. */
-    if (before == &none || !bytes_equal(before->name, after->name) ||
-        ((before->flags ^ after->flags) & ~(uint64_t)ACCOUNT_IS_QUIET) != 0) {
+    const bool is_renamed = before == &none || !bytes_equal(before->name, after->name) ||
+                            ((before->flags ^ after->flags) & ~(uint64_t)ACCOUNT_IS_QUIET) != 0;
+    if (is_renamed && !account_is_end_user(after)) {
         note_rename(records, after->id);
     }
     if (!bytes_equal(before->email, after->email) || holds_email(before) != holds_email(after)) {

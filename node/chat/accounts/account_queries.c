@@ -7,6 +7,7 @@
 #include "chat/accounts/newcomers.h"
 #include "chat/accounts/origins.h"
 #include "chat/chat_internal.h"
+#include "chat/end_users/end_user.h"
 #include "chat/provisioning/provisioning.h"
 #include "chat/record_codec.h"
 #include "chat/records/record_queries.h"
@@ -155,6 +156,39 @@ int chat_find_setup_code(struct chat *chat, const uint8_t hash[ACCOUNT_HASH_BYTE
 
 /* ---- lists ---- */
 
+struct team_walk {
+    chat_value_fn each;
+    void *context;
+    size_t left;
+    bool has_met_end_user;
+};
+
+static int visit_team(void *context, struct bytes key, struct bytes value)
+{
+    struct team_walk *walk = context;
+    struct key_parts parts;
+    if (record_key_parse(&account_record, key, &parts) && end_user_is_id(parts.person)) {
+        walk->has_met_end_user = true;
+        return ERR_BUSY;
+    }
+    walk->left--;
+    return walk->each(walk->context, key, value);
+}
+
+int chat_walk_team(struct chat *chat, struct bytes prefix, struct bytes after, size_t limit,
+                   chat_value_fn each, void *context)
+{
+    const struct record_key accounts = RECORD_KEY(account_record, prefix);
+    struct record_key from = RECORD_KEY(account_record, after);
+    struct team_walk walk = {each, context, limit, false};
+    const int rc = chat_walk_records(chat, &from, accounts, limit, visit_team, &walk);
+    if (!walk.has_met_end_user) {
+        return rc;
+    }
+    from = RECORD_KEY(account_record, bytes_of_text(END_USER_IDS_END));
+    return chat_walk_records(chat, &from, accounts, walk.left, each, context);
+}
+
 /* The ids at the ends of a range of keys. */
 struct id_walk {
     size_t offset;
@@ -168,12 +202,6 @@ static int add_id(void *context, struct bytes key, struct bytes value)
     account_list_add(
         &walk->ids, (struct bytes){(const char *)key.data + walk->offset, key.size - walk->offset});
     return buf_failed(&walk->ids) ? ERR_NOMEM : 0;
-}
-
-static int walk_ids(struct chat *chat, struct record_key prefix, struct record_key after,
-                    size_t limit, struct id_walk *walk)
-{
-    return chat_walk_records(chat, &after, prefix, limit, add_id, walk);
 }
 
 static void merge(struct bytes a, struct bytes b, size_t limit, struct buf *out)
@@ -237,10 +265,10 @@ int chat_list_accounts(struct chat *chat, struct bytes prefix, struct bytes afte
     const struct record_key names = RECORD_PREFIX(name_index_record, prefix);
     struct id_walk by_id = {.offset = RECORD_PREFIX(account_record).size};
     struct id_walk by_name = {.offset = names.size};
-    int rc = walk_ids(chat, RECORD_KEY(account_record, prefix), RECORD_KEY(account_record, after),
-                      limit, &by_id);
+    int rc = chat_walk_team(chat, prefix, after, limit, add_id, &by_id);
     if (rc == 0 && prefix.size > 0) {
-        rc = walk_ids(chat, names, RECORD_KEY(name_index_record, prefix, after), limit, &by_name);
+        const struct record_key from = RECORD_KEY(name_index_record, prefix, after);
+        rc = chat_walk_records(chat, &from, names, limit, add_id, &by_name);
     }
     merge(buf_bytes(&by_id.ids), buf_bytes(&by_name.ids), limit, out);
     buf_finish(&by_id.ids);

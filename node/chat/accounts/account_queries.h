@@ -39,7 +39,11 @@ bool chat_has_accounts(const struct chat *chat);
 /* Returns 0 if the setup code is used up. */
 [[nodiscard]] int chat_find_setup_code(struct chat *chat, const uint8_t hash[ACCOUNT_HASH_BYTES]);
 
-/* Appends up to `limit` ids after `after` to a list (account.h), ascending: those of the accounts
+/* As chat_walk_records() over the account_records whose id starts with `prefix`, but skips all end
+ * users in one step. `after` is an id, or empty. */
+[[nodiscard]] int chat_walk_team(struct chat *chat, struct bytes prefix, struct bytes after,
+                                 size_t limit, chat_value_fn each, void *context);
+/* Appends up to `limit` ids after `after` to a list (account.h), ascending: those of the team
  * whose id or folded name starts with `prefix`, which has at most ACCOUNT_FOLDED_BYTES_MAX. The
  * cost depends on `limit`, not on the number of accounts. */
 [[nodiscard]] int chat_list_accounts(struct chat *chat, struct bytes prefix, struct bytes after,

@@ -13,6 +13,7 @@
 #include "chat/apply_record_access.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/channels/conversation.h"
+#include "chat/end_users/apply_end_users.h"
 #include "chat/groups/group.h"
 #include "chat/guests/apply_guests.h"
 #include "chat/guests/apply_invites.h"
@@ -85,6 +86,12 @@ static bool load_account(struct step *step, struct bytes id)
            !has_flag(&step->account, ACCOUNT_IS_ERASED);
 }
 
+static bool is_kept_for_end_users(const struct record_access *records, struct bytes id)
+{
+    return records->chat->applier.working.command_format >= COMMAND_END_USERS_FORMAT &&
+           end_user_has_prefix(id);
+}
+
 /* The id of a disabled subject stays taken, or a new account would inherit the block. So does
  * that of a past member of a private channel, whose messages and channels it would inherit. */
 bool records_is_id_taken(struct record_access *records, struct bytes id)
@@ -92,7 +99,8 @@ bool records_is_id_taken(struct record_access *records, struct bytes id)
     struct account other;
     uint8_t key[ACCOUNT_KEY_BYTES];
     account_subject_key(id, key);
-    return records_get_account(records, id, &other) ||
+    return records_get_account(records, id, &other) || is_kept_for_end_users(records, id) ||
+           records_is_end_user_subject(records, id) ||
            records_get(records, RECORD_KEY(past_member_record, key)).size > 0 ||
            records_get(records, RECORD_KEY(group_record, id)).size > 0 ||
            records_get_standing(records, id).is_disabled != 0;
@@ -448,6 +456,7 @@ static enum command_outcome apply_login(struct step *step)
 struct bytes records_find_free_id(struct record_access *records, struct bytes preferred,
                                   struct bytes reserved, char memory[ACCOUNT_ID_BYTES_MAX])
 {
+    preferred = is_kept_for_end_users(records, preferred) ? bytes_of_text("user") : preferred;
     struct bytes id = preferred;
     uint64_t number = 1;
     while (account_list_has(reserved, id) || records_is_id_taken(records, id)) {
@@ -1094,6 +1103,24 @@ static bool is_repeated(struct step *step)
     return true;
 }
 
+/* Whatever is not listed is refused, so that nothing gives an end user a login or a role. Logins
+ * and imports do not change the account that they name. */
+static bool is_refused_for_end_user(struct step *step)
+{
+    switch (step->change->operation) {
+    case ACCOUNT_REGISTER:
+    case ACCOUNT_LOGIN:
+    case ACCOUNT_ENROL:
+    case ACCOUNT_IMPORT:
+    case ACCOUNT_SET_DISABLED:
+    case ACCOUNT_SET_AVATAR:
+    case ACCOUNT_MARK_GUEST:
+        return false;
+    default:
+        return records_is_end_user(&step->records, step->change->user_id);
+    }
+}
+
 int apply_account(struct chat *chat, uint64_t index, const struct command *command,
                   struct command_result *out)
 {
@@ -1131,7 +1158,9 @@ int apply_account(struct chat *chat, uint64_t index, const struct command *comma
         .change = &change,
         .minds_leavers = command->minds_leavers || change.is_extended,
     };
-    out->outcome = is_repeated(&step) ? COMMAND_OK : rules[change.operation](&step);
+    out->outcome = is_refused_for_end_user(&step) ? COMMAND_IS_END_USER
+                   : is_repeated(&step)           ? COMMAND_OK
+                                                  : rules[change.operation](&step);
     struct buf *result = &chat->applier.result;
     buf_reset(result);
     if (out->outcome == COMMAND_OK && step.account.id.size > 0) {

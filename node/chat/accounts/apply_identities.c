@@ -3,6 +3,7 @@
 
 #include "chat/accounts/account_email.h"
 #include "chat/apps/apply_apps.h"
+#include "chat/end_users/apply_end_users.h"
 #include "chat/mail/apply_mail.h"
 #include "chat/second_factor/apply_second_factor.h"
 #include "chat/slack/members.h"
@@ -126,8 +127,12 @@ void records_erase_account(struct record_access *records, const struct account *
     struct account erased = {
         .id = account->id,
         .password_index = records->index, /* ends the invites that would reset it */
-        .flags = (account->flags & ACCOUNT_IS_BOT) | ACCOUNT_IS_DISABLED | ACCOUNT_IS_ERASED,
+        .flags = (account->flags & (ACCOUNT_IS_BOT | ACCOUNT_IS_END_USER)) | ACCOUNT_IS_DISABLED |
+                 ACCOUNT_IS_ERASED,
     };
+    if (account_is_end_user(account)) {
+        end_users_forget(records, account->id);
+    }
     erase_identities(records, account, account->identities);
     erase_identities(records, account, identities);
     records_drop_second_factor(records, &erased);

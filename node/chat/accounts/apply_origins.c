@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "chat/accounts/origins.h"
+#include "chat/end_users/end_user.h"
 #include "chat/scheduled/apply_list.h"
 
 #include <string.h>
@@ -148,8 +149,10 @@ static bool loses_last_admin(struct record_access *records, struct bytes admin_r
         struct record_access one = {
             .chat = records->chat, .index = records->index, .now_ms = records->now_ms};
         has_more = records_next(&one, RECORD_PREFIX(account_record), &key, NULL);
-        if (has_more && records_find_value(&one, &account_record, &account, key) &&
-            is_admin(&account, admin_roles)) {
+        const bool is_found = has_more && records_find_value(&one, &account_record, &account, key);
+        if (is_found && account_is_end_user(&account)) {
+            key = RECORD_KEY(account_record, bytes_of_text(END_USER_IDS_END));
+        } else if (is_found && is_admin(&account, admin_roles)) {
             survey_admin(&one, &account, &survey);
         }
         const int rc = records_finish(&one);

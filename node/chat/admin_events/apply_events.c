@@ -7,6 +7,7 @@
 #include "chat/accounts/shares.h"
 #include "chat/attention/attention.h"
 #include "chat/channels/conversation.h"
+#include "chat/end_users/apply_end_users.h"
 #include "chat/files/file.h"
 #include "chat/groups/group.h"
 #include "chat/holds/apply_coverage.h"
@@ -198,7 +199,7 @@ void events_note_membership(struct record_access *records, const struct command 
 {
     struct admin_event event;
     struct account account;
-    if (!find_call(records, command, &event)) {
+    if (!find_call(records, command, &event) || records_is_end_user(records, user_id)) {
         return;
     }
     const bool is_added_by_admin =

@@ -3,9 +3,11 @@
 
 #include "base/errors.h"
 #include "chat/channels/apply_owners.h"
+#include "chat/end_users/apply_end_users.h"
 #include "chat/groups/group.h"
 #include "chat/guests/apply_guests.h"
 #include "chat/holds/apply_coverage.h"
+#include "chat/hooks/apply_periods.h"
 #include "chat/slack/members.h"
 
 #include <string.h>
@@ -106,6 +108,7 @@ void members_add(struct member_list *members, const struct members_entry *entrie
         note_joining(members, &member);
         tell_holds(members, &member);
         guests_note_member(&members->records, members->life, member.subject, conversation);
+        end_users_note_member(members, member.subject, true);
         records_put(&members->records, RECORD_KEY(past_member_record, entries[i].key),
                     bytes_of_text("1"));
     }
@@ -139,6 +142,7 @@ void members_remove(struct member_list *members, const uint8_t key[ACCOUNT_KEY_B
     members_forget_grant(members, key);
     tell_holds(members, member);
     guests_note_departure(&members->records, members->life, member->subject, conversation);
+    end_users_note_member(members, member->subject, false);
     drop_member(members, key);
 }
 
@@ -160,6 +164,7 @@ void members_store(struct member_list *members)
     const struct conversation *conversation = &members->conversation;
     const bool is_kept = conversation->flags != 0 || conversation->topic.size > 0 ||
                          conversation->member_count > 0 || conversation->owner.size > 0;
+    records_end_period_of_owner(&members->records, members->life, members->stored_id, conversation);
     RECORDS_PUT(&members->records, is_kept ? conversation : NULL, conversation_record,
                 members->life);
     if (!atomic_load(&members->records.chat->has_conversations)) {
@@ -197,6 +202,10 @@ int apply_forget_conversation(struct chat *chat, struct overlay_channel *channel
     drop_members(&members);
     guests_forget_channel(&members.records, members.life, &members.conversation);
     channel->pins--;
+    if ((members.conversation.flags & CONVERSATION_HAS_END_USERS) != 0) {
+        records_put(&members.records, RECORD_KEY(end_user_channel_record, members.life),
+                    (struct bytes){0});
+    }
     if ((members.conversation.flags & CONVERSATION_IS_DIRECT) != 0) {
         records_put(&members.records, conversation_key_of_direct(members.conversation.people),
                     (struct bytes){0});

@@ -11,6 +11,7 @@
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_member_list.h"
 #include "chat/channels/apply_owners.h"
+#include "chat/end_users/apply_end_users.h"
 #include "chat/groups/apply_group_grants.h"
 #include "chat/holds/apply_preserve.h"
 #include "chat/hooks/apply_hooks.h"
@@ -92,8 +93,12 @@ static enum command_outcome list_newcomers(struct step *step)
              (account.flags & ACCOUNT_IS_ERASED) != 0)) {
             return COMMAND_USER_NOT_FOUND;
         }
-        if (!needs_accounts && records_refuses_erased(records, subject)) {
+        if (!needs_accounts && (records_refuses_erased(records, subject) ||
+                                records_is_end_user_subject(records, subject))) {
             return COMMAND_USER_NOT_FOUND;
+        }
+        if (has_flag(step, CONVERSATION_IS_DIRECT) && records_is_end_user(records, subject)) {
+            return COMMAND_IS_END_USER;
         }
         step->entries[step->entry_count++] = entry;
     }
@@ -612,13 +617,16 @@ int apply_create_private(struct chat *chat, uint64_t index, const struct command
                          struct command_result *out)
 {
     const unsigned kept = CONVERSATION_IS_DIRECT | CONVERSATION_SINCE_JOIN;
+    const unsigned flags = CONVERSATION_IS_PRIVATE | (command->flags & kept) |
+                           (command->shares_reads ? CONVERSATION_SHARES_READS : 0);
     struct private_id memory;
     struct step step = {
         .members = {.records.chat = chat,
                     .life = index,
                     .stored_id = conversation_mark_id(command->channel_id, &memory),
-                    .conversation = {.flags = CONVERSATION_IS_PRIVATE | (command->flags & kept),
-                                     .topic = command->value}},
+                    .conversation = {.flags = flags,
+                                     .topic = command->value,
+                                     .metadata = command->metadata}},
         .command = command,
     };
     int rc = find_own(chat, &step, &out->outcome);

@@ -10,7 +10,8 @@ static const struct bytes none = {0};
 static bool is_account(struct record_access *records, struct bytes id)
 {
     struct account account;
-    return records_get_account(records, id, &account) && (account.flags & ACCOUNT_IS_ERASED) == 0;
+    return records_get_account(records, id, &account) &&
+           (account.flags & (ACCOUNT_IS_ERASED | ACCOUNT_IS_END_USER)) == 0;
 }
 
 /* ---- changes ---- */

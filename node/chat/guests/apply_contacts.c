@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "chat/channels/apply_access.h"
+#include "chat/end_users/apply_end_users.h"
 #include "chat/guests/guest.h"
 
 struct search {
@@ -112,7 +113,9 @@ struct bytes guests_limit_mentions(const struct attended *at, const struct comma
         search.missing[search.count++] = id;
     }
     search_in(&search, at);
-    search_channels_of(&search, message->author_id);
+    if (!records_is_end_user(records, message->author_id)) {
+        search_channels_of(&search, message->author_id);
+    }
     records->chat->applier.item_count = search.lookup_count;
     for (size_t next = 0; account_list_next(&ids, &id);) {
         if (next < search.count && bytes_equal(search.missing[next], id)) {

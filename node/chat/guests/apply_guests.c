@@ -4,6 +4,7 @@
 #include "base/errors.h"
 #include "chat/admin_events/apply_events.h"
 #include "chat/channels/apply_owners.h"
+#include "chat/end_users/apply_end_users.h"
 
 static const struct bytes none = {0};
 
@@ -87,6 +88,9 @@ enum command_outcome guests_grant(const struct attended *at, struct bytes user_i
 {
     struct record_access *records = at->records;
     uint8_t subject[ACCOUNT_KEY_BYTES];
+    if (records_is_end_user(records, user_id)) {
+        return COMMAND_IS_END_USER;
+    }
     if (is_member(records, at->life, user_id)) {
         return COMMAND_OK;
     }

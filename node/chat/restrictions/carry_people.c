@@ -6,6 +6,7 @@
 #include "chat/accounts/account_queries.h"
 #include "chat/accounts/apply_accounts.h"
 #include "chat/accounts/apply_identities.h"
+#include "chat/end_users/apply_end_users.h"
 #include "chat/groups/group.h"
 #include "chat/guests/guest.h"
 #include "chat/holds/hold.h"
@@ -269,8 +270,8 @@ static void add_latecomer(struct pair *pair)
         .folded = later->folded,
         .password = bytes_of_text(later->password.size > 0 ? ACCOUNT_LOCKED_PASSWORD : ""),
         .password_index = records.index,
-        .flags = later->flags &
-                 (ACCOUNT_IS_BOT | ACCOUNT_IS_EXTERNAL | ACCOUNT_IS_UNCLAIMED | ACCOUNT_IS_GUEST),
+        .flags = later->flags & (ACCOUNT_IS_BOT | ACCOUNT_IS_EXTERNAL | ACCOUNT_IS_UNCLAIMED |
+                                 ACCOUNT_IS_GUEST | ACCOUNT_IS_END_USER),
         .email = later->email,
         .identities = later->identities,
         .guest_until_ms = later->guest_until_ms,
@@ -281,11 +282,33 @@ static void add_latecomer(struct pair *pair)
     atomic_store(&pair->carry->chat->account_changes.has_accounts, true);
 }
 
+/* A later token would give an end user a new account, so one who is banned keeps their subject. */
+static void carry_late_end_user(struct pair *pair)
+{
+    struct carry *carry = pair->carry;
+    const struct bytes value = later_get(carry->later, RECORD_KEY(end_user_record, pair->id));
+    struct end_user end_user;
+    if (value.size == 0 || !has_flag(&pair->later, ACCOUNT_IS_DISABLED) ||
+        chat_command_format(carry->chat) < COMMAND_END_USERS_FORMAT ||
+        !carry_check(carry, RECORD_DECODE(end_user_record, value, &end_user))) {
+        return;
+    }
+    add_latecomer(pair);
+    struct record_access records = carry_begin_edit(carry);
+    end_users_link(&records, pair->id, &(struct end_user){.subject = end_user.subject});
+    carry_end_edit(carry, &records);
+    disable(pair);
+}
+
 static void carry_person(struct pair *pair, struct buf *memory)
 {
     struct carry *carry = pair->carry;
     const bool is_out = has_flag(&pair->later, ACCOUNT_IS_DISABLED);
     if (!carry_check(carry, chat_find_account(carry->chat, pair->id, memory, &pair->earlier))) {
+        if (account_is_end_user(&pair->later)) {
+            carry_late_end_user(pair);
+            return;
+        }
         if ((!is_out && !account_is_guest(&pair->later)) ||
             chat_get_record(carry->chat, RECORD_KEY(group_record, pair->id), NULL) == 0) {
             return;

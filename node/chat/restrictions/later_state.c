@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/errors.h"
 #include "chat/channels/conversation.h"
+#include "chat/end_users/end_user.h"
 #include "chat/groups/group.h"
 #include "chat/guests/guest.h"
 #include "chat/holds/hold.h"
@@ -23,6 +24,7 @@ static const struct record_type *const kept_types[] = {
     &erased_identity_record,  &second_factor_record, &recovery_codes_record, &erasure_record,
     &deferred_erasure_record, &conversation_record,  &member_record,         &guest_member_record,
     &guest_channel_record,    &group_record,         &group_member_record,   &hold_record,
+    &end_user_record,
 };
 
 /* Every record's key begins with a 0 byte. */

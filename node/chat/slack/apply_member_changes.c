@@ -136,7 +136,7 @@ void slack_note_account(struct record_access *records, const struct account *bef
     const bool has_changed = !bytes_equal(before->name, after->name) ||
                              !bytes_equal(before->avatar_version, after->avatar_version) ||
                              ((before->flags ^ after->flags) & shown) != 0;
-    if (is_created || is_new_person || has_changed) {
+    if ((is_created || is_new_person || has_changed) && !account_is_end_user(after)) {
         const struct slack_member_change change = {.user_id = after->id,
                                                    .kind = is_new_person ? SLACK_CHANGE_NEW_PERSON
                                                                          : SLACK_CHANGE_ACCOUNT};

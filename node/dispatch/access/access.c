@@ -1,5 +1,6 @@
 /* The decisions about callers. */
 #include "dispatch/access/access.h"
+#include "auth/guest.h"
 #include "auth/ranges.h"
 #include "base/errors.h"
 #include "base/text.h"
@@ -109,14 +110,18 @@ bool access_has_login(struct dispatch *dispatch, const struct dispatch_caller *c
     }
     struct question question = {
         .dispatch = dispatch, .caller = caller, .rules = auth_acquire(dispatch->options.auth)};
-    const bool has_login =
-        find_principal(&question) == AUTH_OK && !question.principal->standing.is_restricted;
+    const bool has_login = find_principal(&question) == AUTH_OK &&
+                           !question.principal->standing.is_restricted &&
+                           !principal_is_end_user(question.principal);
     close_question(&question);
     return has_login;
 }
 
 bool access_is_restricted(const struct principal *principal, const struct dispatch_method *method)
 {
+    if (principal_is_end_user(principal)) {
+        return (method->row->flags & (METHOD_FOR_END_USERS | METHOD_OPEN)) == 0;
+    }
     if (principal == NULL || !principal->standing.is_restricted) {
         return false;
     }
@@ -125,7 +130,7 @@ bool access_is_restricted(const struct principal *principal, const struct dispat
     return (method->row->flags & flag) == 0;
 }
 
-/* As find_caller(), and refuses a restricted session. */
+/* As find_caller(), and refuses a restricted session, or an end user. */
 static bool open_question(struct question *question)
 {
     if (!find_caller(question)) {
@@ -134,7 +139,10 @@ static bool open_question(struct question *question)
     if (!access_is_restricted(question->principal, question->method)) {
         return true;
     }
-    if (question->principal->standing.needs_sign_on) {
+    if (principal_is_end_user(question->principal)) {
+        dispatch_status_set(question->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+                            "an end user may not call %s", question->method->name);
+    } else if (question->principal->standing.needs_sign_on) {
         dispatch_status_of_login(question->dispatch, AUTH_PASSWORDS_DISABLED, NULL,
                                  question->status);
     } else {
@@ -159,11 +167,18 @@ bool access_identify(struct dispatch *dispatch, const struct dispatch_caller *ca
     return is_known;
 }
 
+/* A node that lagged may have filled in an end user's plain subject. */
+static bool is_unnamed(const char *person, const struct principal *principal)
+{
+    return person[0] == '\0' || (principal_is_end_user(principal) &&
+                                 strcmp(person, principal->guest->credential->subject) == 0);
+}
+
 /* False without memory. */
 static bool name_person(ProtobufCMessage *message, const struct principal *principal)
 {
     char **person = fields_find_person(message);
-    if (person == NULL || (*person)[0] != '\0') {
+    if (person == NULL || !is_unnamed(*person, principal)) {
         return true;
     }
     char *subject = strdup(principal->subject);

@@ -84,7 +84,7 @@ static void append_guest(struct buf *out, const struct principal_guest *guest)
         append_rights(out, AUTH_GUEST_CHANNEL_RIGHTS);
     }
     buf_append_text(out, "},\"kv\":{},\"cluster\":[],\"conversations\":");
-    append_rights(out, AUTH_GUEST_CLUSTER_RIGHTS);
+    append_rights(out, auth_guest_cluster_rights(guest));
     buf_append_byte(out, '}');
 }
 
@@ -124,6 +124,9 @@ bool dispatch_offers(struct dispatch *dispatch, const struct principal *principa
     }
     if (principal_is_guest(principal) && method_refuses_guests(method->row)) {
         return false;
+    }
+    if (principal_is_end_user(principal)) {
+        return !access_is_restricted(principal, method);
     }
     if (!access_is_on(dispatch) || principal == NULL || method->right == 0) {
         return true;

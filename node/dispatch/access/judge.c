@@ -178,7 +178,8 @@ static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rul
                                     ? rule->check(&leader, &command)
                                     : NODE_FORBIDDEN;
     if (outcome == NODE_OK &&
-        (is_restricted(&leader, rules, &command) || !leader_check_adder(&leader, &command) ||
+        (access_is_restricted(leader.principal, called) ||
+         is_restricted(&leader, rules, &command) || !leader_check_adder(&leader, &command) ||
          (command.is_by_admin && !leader_check_has_rights(&leader, AUTH_USERS)))) {
         outcome = NODE_FORBIDDEN;
     }

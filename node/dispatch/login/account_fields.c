@@ -2,6 +2,8 @@
 #include "dispatch/login/account_fields.h"
 
 #include "base/errors.h"
+#include "base/text.h"
+#include "base/text_file.h"
 #include "dispatch/handler.h"
 
 #include <malloc.h>
@@ -32,6 +34,18 @@ bool accounts_check_enabled(struct work *work)
 bool accounts_prepare_read(struct work *work)
 {
     return work_prepare_read(work) && accounts_check_enabled(work);
+}
+
+void accounts_clean_name(const char *name, struct buf *out)
+{
+    struct bytes rest = text_trim(bytes_of_text(name));
+    size_t size;
+    while ((size = bytes_utf8_character(rest)) > 0 && out->size + size <= ACCOUNT_NAME_BYTES_MAX) {
+        if (!text_is_control(text_code_point((struct bytes){rest.data, size}))) {
+            buf_append(out, rest.data, size);
+        }
+        rest = (struct bytes){(const char *)rest.data + size, rest.size - size};
+    }
 }
 
 void accounts_fold(struct bytes text, size_t size_max, struct buf *out)

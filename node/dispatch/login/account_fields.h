@@ -17,6 +17,8 @@ bool accounts_is_reserved(struct bytes user_id);
 /* Lists the id if it is reserved, and the configuration's names that are the id, or could be the id
  * with a number. It initializes `out`. */
 void accounts_list_reserved(const struct auth_rules *rules, struct bytes id, struct buf *out);
+/* Fills the empty buffer with a token's claim as a display name: cut and cleaned, not refused. */
+void accounts_clean_name(const char *name, struct buf *out);
 /* Appends the start of the text in the form in which names are searched. */
 void accounts_fold(struct bytes text, size_t size_max, struct buf *out);
 /* Appends the names of the roles as a list. */

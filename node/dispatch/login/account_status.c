@@ -5,6 +5,7 @@
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/accounts/origins.h"
+#include "chat/end_users/end_user_queries.h"
 #include "chat/guests/guest.h"
 #include "dispatch/dispatch_internal.h"
 
@@ -25,8 +26,11 @@ static uint64_t checked_at(const struct principal *principal)
 bool account_status_is_current(const struct dispatch *dispatch, const struct principal *principal)
 {
     uint64_t as_of = checked_at(principal);
-    return as_of != 0 && account_is_unchanged(chat_account_changes(dispatch->chat),
-                                              principal->standing.key, as_of);
+    const struct account_changes *changes = chat_account_changes(dispatch->chat);
+    /* The credential of an end user has another subject, which can be disabled too. */
+    return as_of != 0 && account_is_unchanged(changes, principal->standing.key, as_of) &&
+           (principal->guest == NULL ||
+            account_is_unchanged(changes, principal->guest->credential->standing.key, as_of));
 }
 
 bool account_status_is_outdated(const struct dispatch *dispatch, const struct principal *principal)
@@ -66,12 +70,17 @@ uint64_t account_status_role_bits(const struct auth_rules *rules, struct bytes r
 /* Replaces the principal with a guest's. The one that it replaces must never be marked as checked,
  * or its holders would keep their roles. */
 static int make_guest(struct dispatch *dispatch, const struct auth_rules *rules,
-                      struct principal **principal)
+                      const struct account *account, struct principal **principal)
 {
     SCOPED(buf) channels = {};
     struct principal *guest = NULL;
-    int rc = chat_list_guest_channels(dispatch->chat, (*principal)->standing.key, &channels);
-    rc = rc == 0 ? auth_from_guest(rules, *principal, buf_bytes(&channels), &guest) : rc;
+    int rc;
+    if (account_is_end_user(account)) {
+        rc = auth_from_end_user(rules, *principal, account->id, &guest);
+    } else {
+        rc = chat_list_guest_channels(dispatch->chat, (*principal)->standing.key, &channels);
+        rc = rc == 0 ? auth_from_guest(rules, *principal, buf_bytes(&channels), &guest) : rc;
+    }
     if (rc == 0) {
         principal_drop(*principal);
         *principal = guest;
@@ -87,7 +96,8 @@ static int check_guest(struct dispatch *dispatch, const struct auth_rules *rules
     struct account account;
     int rc =
         chat_find_account(dispatch->chat, bytes_of_text((*principal)->subject), &memory, &account);
-    rc = rc == 0 && account_is_guest(&account) ? make_guest(dispatch, rules, principal) : rc;
+    rc = rc == 0 && account_is_guest(&account) ? make_guest(dispatch, rules, &account, principal)
+                                               : rc;
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -252,7 +262,8 @@ static enum auth_result find_owner(struct dispatch *dispatch, const struct auth_
         result = result_of(auth_from_account(
             rules, user_id, account_status_role_bits(rules, account.roles), expires_ms, out));
     }
-    if (result == AUTH_OK && account_is_guest(&account) && make_guest(dispatch, rules, out) != 0) {
+    if (result == AUTH_OK && account_is_guest(&account) &&
+        make_guest(dispatch, rules, &account, out) != 0) {
         principal_drop(*out);
         *out = NULL;
         result = AUTH_NO_MEMORY;
@@ -369,6 +380,34 @@ static int check_identity(struct dispatch *dispatch, const struct principal *pri
     return rc;
 }
 
+/* Replaces the principal of a JWT with that of its subject's end user. AUTH_TOKEN_MISSING: the
+ * token claims to be one's, and there is none. */
+static enum auth_result check_end_user(struct dispatch *dispatch, const struct auth_rules *rules,
+                                       struct principal **checked)
+{
+    const struct principal *principal = *checked;
+    SCOPED(buf) memory = {};
+    struct account account;
+    const int rc = chat_find_end_user(dispatch->chat, principal->standing.key, &memory, &account);
+    if (rc == ERR_NOT_FOUND) {
+        return principal->profile.end_user_name != NULL ? AUTH_TOKEN_MISSING : AUTH_OK;
+    }
+    if (rc != 0) {
+        return AUTH_NO_MEMORY;
+    }
+    if (principal->kind != PRINCIPAL_TOKEN) {
+        /* What acts for the plain subject, such as its hook, ends. A configured name goes on. */
+        uint64_t roles;
+        return auth_find_name(rules, bytes_of_text(principal->subject), &roles)
+                   ? AUTH_OK
+                   : AUTH_TOKEN_INVALID;
+    }
+    if ((account.flags & ACCOUNT_IS_DISABLED) != 0) {
+        return AUTH_USER_DISABLED;
+    }
+    return result_of(make_guest(dispatch, rules, &account, checked));
+}
+
 /* May replace the principal. */
 static enum auth_result check_subject(struct dispatch *dispatch, const struct auth_rules *rules,
                                       struct principal **checked)
@@ -393,6 +432,16 @@ static enum auth_result check_subject(struct dispatch *dispatch, const struct au
     }
     if (rc != 0 || standing.is_disabled != 0) {
         return rc != 0 ? AUTH_NO_MEMORY : AUTH_USER_DISABLED;
+    }
+    /* The subject of every end user has a standing too. */
+    const bool may_be_end_user =
+        standing.restricted_index != 0 || principal->profile.end_user_name != NULL;
+    if (may_be_end_user && !principal->standing.has_account) {
+        const enum auth_result result = check_end_user(dispatch, rules, checked);
+        if (result == AUTH_OK) {
+            atomic_store(&(*checked)->standing.as_of, as_of);
+        }
+        return result;
     }
     if (principal->standing.has_account && principal->profile.issuer != NULL) {
         rc = check_identity(dispatch, principal);
@@ -428,6 +477,12 @@ static enum auth_result recheck(struct dispatch *dispatch, struct auth_rules *ru
     if (result == AUTH_OK && is_enabled && fresh->guest == NULL &&
         !account_status_is_current(dispatch, fresh)) {
         result = check_subject(dispatch, rules, &fresh);
+    }
+    /* After an erasure the token stands for somebody else, and has to log in again. */
+    if (principal_is_end_user(principal) &&
+        (result == AUTH_TOKEN_MISSING ||
+         (result == AUTH_OK && strcmp(fresh->subject, principal->subject) != 0))) {
+        result = AUTH_TOKEN_INVALID;
     }
     if (result == AUTH_OK && fresh != principal && fresh->kind == PRINCIPAL_TOKEN &&
         (is_stale_guest || fresh->guest != NULL)) {

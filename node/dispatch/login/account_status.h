@@ -26,7 +26,9 @@ bool account_status_is_current(const struct dispatch *dispatch, const struct pri
 /* True if the principal was found valid, but its subject may have changed since. Accepts NULL. */
 bool account_status_is_outdated(const struct dispatch *dispatch, const struct principal *principal);
 
-/* As auth_recheck(), but also checks the replicated accounts. */
+/* As auth_recheck(), but also checks the replicated accounts. The JWT of an end user's subject
+ * gives the principal of that account. AUTH_TOKEN_MISSING: it has the claim `end_user`, and no
+ * account. */
 enum auth_result account_status_recheck(struct dispatch *dispatch, struct auth_rules *rules,
                                         struct principal *principal, struct principal **out);
 

@@ -1,6 +1,7 @@
 /* Reports who has been active. */
 #include "dispatch/login/active_people.h"
 
+#include "auth/guest.h"
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/activity/activity_queries.h"
@@ -90,7 +91,7 @@ static bool add(struct active_people *people, const char *id, int64_t now_ms)
 void active_people_note(struct active_people *people, struct principal *principal)
 {
     if (principal == NULL || !principal->standing.has_account ||
-        principal->kind == PRINCIPAL_FORWARDED) {
+        principal->kind == PRINCIPAL_FORWARDED || principal_is_end_user(principal)) {
         return;
     }
     const int64_t now_ms = cluster_time_ms();

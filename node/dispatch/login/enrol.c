@@ -3,8 +3,6 @@
 
 #include "base/errors.h"
 #include "base/memory.h"
-#include "base/text.h"
-#include "base/text_file.h"
 #include "chat/accounts/account_command.h"
 #include "chat/accounts/newcomers.h"
 #include "chat/provisioning/provisioning.h"
@@ -37,19 +35,6 @@ static void append_id(const char *usernames, struct buf *out)
         (void)readable_id_make((struct bytes){usernames, (size_t)(end - usernames)}, id);
     }
     buf_append_text(out, id[0] != '\0' ? id : FALLBACK_ID);
-}
-
-/* A provider's name is not refused, but cut and cleaned. */
-static void append_name(const char *name, struct buf *out)
-{
-    struct bytes rest = text_trim(bytes_of_text(name));
-    size_t size;
-    while ((size = bytes_utf8_character(rest)) > 0 && out->size + size <= ACCOUNT_NAME_BYTES_MAX) {
-        if (!text_is_control(text_code_point((struct bytes){rest.data, size}))) {
-            buf_append(out, rest.data, size);
-        }
-        rest = (struct bytes){(const char *)rest.data + size, rest.size - size};
-    }
 }
 
 /* A ticket is a secret, a dot and the user id. */
@@ -101,7 +86,7 @@ static bool encode(struct dispatch *dispatch, const struct auth_rules *rules,
     account_status_hash_identity(person->profile.issuer, person->profile.sub, hash);
     account_status_hash_previous(rules, person->profile.sub, &texts[PREVIOUS]);
     append_id(person->profile.usernames, &texts[ID]);
-    append_name(person->profile.name, &texts[NAME]);
+    accounts_clean_name(person->profile.name, &texts[NAME]);
     accounts_fold(buf_bytes(&texts[NAME]), ACCOUNT_FOLDED_BYTES_MAX, &texts[FOLDED]);
     for (size_t i = 0; i < person->role_count; i++) {
         account_list_add(&texts[ROLES], bytes_of_text(person->roles[i]));

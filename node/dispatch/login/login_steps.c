@@ -1,12 +1,14 @@
 /* The steps of a login that waits: for the store, the leader, a password hash or a provider. */
 #include "dispatch/login/login_steps.h"
 
+#include "auth/guest.h"
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_fields.h"
 #include "dispatch/login/account_status.h"
 #include "dispatch/login/attempts.h"
+#include "dispatch/login/end_user_login.h"
 #include "dispatch/login/enrol.h"
 #include "dispatch/login/overlap.h"
 #include "dispatch/login/passwords.h"
@@ -32,6 +34,7 @@ struct waiting_login {
         struct password_job password;
         struct sign_on_waiter keys;
         struct enrolment enrolment;
+        struct end_user_enrolment end_user;
     };
     size_t size;
     uint8_t secret[];
@@ -163,14 +166,37 @@ static void on_keys(struct sign_on_waiter *keys)
     look_later(CONTAINER_OF(keys, struct waiting_login, keys));
 }
 
-static void on_enrolled(struct enrolment *enrolment)
+static void finish_enrolment(struct waiting_login *waiting, const struct dispatch_status *status)
 {
-    struct waiting_login *waiting = CONTAINER_OF(enrolment, struct waiting_login, enrolment);
-    if (enrolment->status.code == DISPATCH_OK) {
+    if (status->code == DISPATCH_OK) {
         catch_up(waiting);
     } else {
-        waiting->login->status = enrolment->status;
+        waiting->login->status = *status;
         end(waiting);
+    }
+}
+
+static void on_enrolled(struct enrolment *enrolment)
+{
+    finish_enrolment(CONTAINER_OF(enrolment, struct waiting_login, enrolment), &enrolment->status);
+}
+
+static void on_end_user_enrolled(struct end_user_enrolment *enrolment)
+{
+    finish_enrolment(CONTAINER_OF(enrolment, struct waiting_login, end_user), &enrolment->status);
+}
+
+static void begin_enrolment(struct waiting_login *waiting)
+{
+    waiting->has_enrolled = true;
+    if (waiting->principal->profile.end_user_name != NULL) {
+        waiting->end_user =
+            (struct end_user_enrolment){.token = waiting->principal, .done = on_end_user_enrolled};
+        end_user_enrol(waiting->dispatch, &waiting->end_user);
+    } else {
+        waiting->enrolment = (struct enrolment){
+            .person = waiting->principal, .address = waiting->address, .done = on_enrolled};
+        enrol(waiting->dispatch, &waiting->enrolment);
     }
 }
 
@@ -345,6 +371,13 @@ static enum auth_result find_token(struct waiting_login *waiting, struct auth_ru
     return result;
 }
 
+/* An end user may have been erased since this node has remembered their token. */
+static struct principal *credential_of(struct principal *principal)
+{
+    return principal_is_end_user(principal) ? principal->guest->credential : principal;
+}
+
+/* AUTH_TOKEN_MISSING: this node knows no account for the token, and may be behind. */
 static enum auth_result find_principal(struct waiting_login *waiting, struct auth_rules *rules,
                                        struct principal **out)
 {
@@ -358,7 +391,7 @@ static enum auth_result find_principal(struct waiting_login *waiting, struct aut
     enum auth_result result =
         waiting->principal == NULL
             ? login_verify_bearer(rules, secret_of(waiting), &verified, &waiting->told)
-            : auth_recheck(rules, waiting->principal, cluster_time_ms(), &verified);
+            : auth_recheck(rules, credential_of(waiting->principal), cluster_time_ms(), &verified);
     if (result != AUTH_OK) {
         return result;
     }
@@ -366,6 +399,10 @@ static enum auth_result find_principal(struct waiting_login *waiting, struct aut
     waiting->principal = verified;
     if (verified->profile.issuer != NULL && !verified->standing.has_account) {
         return account_status_find_person(dispatch, rules, verified, out);
+    }
+    if (!waiting->has_caught_up && auth_accounts_of(rules)->is_enabled &&
+        end_user_may_be_unknown(dispatch, verified)) {
+        return AUTH_TOKEN_MISSING;
     }
     waiting->told.reason = "its subject is the id of an account, which has its own credentials";
     return account_status_recheck(dispatch, rules, verified, out);
@@ -382,10 +419,7 @@ static void look_at_token(struct waiting_login *waiting, struct auth_rules *rule
     if (may_be_behind && !waiting->has_caught_up) {
         catch_up(waiting);
     } else if (is_new_person && waiting->lag.code == DISPATCH_OK && !waiting->has_enrolled) {
-        waiting->has_enrolled = true;
-        waiting->enrolment = (struct enrolment){
-            .person = waiting->principal, .address = waiting->address, .done = on_enrolled};
-        enrol(waiting->dispatch, &waiting->enrolment);
+        begin_enrolment(waiting);
     } else if (is_new_person && waiting->lag.code != DISPATCH_OK) {
         waiting->login->status = waiting->lag;
         end(waiting);

@@ -275,6 +275,10 @@ Raftogram__V1__User *accounts_create_user(struct work *work, const struct accoun
     user->is_disabled = (account->flags & ACCOUNT_IS_DISABLED) != 0;
     user->is_erased = (account->flags & ACCOUNT_IS_ERASED) != 0;
     user->is_guest = account_is_guest(account);
+    if (account_is_end_user(account)) {
+        user->end_user_case = RAFTOGRAM__V1__USER__END_USER_IS_END_USER;
+        user->is_end_user = true;
+    }
     fill_profile(&work->arena, account, user);
     if (is_whole) {
         fill_private(work, account, user);

@@ -5,6 +5,7 @@
 #include "chat/accounts/origins.h"
 #include "chat/accounts/shares.h"
 #include "dispatch/command_rows.h"
+#include "services/end_users/end_users.h"
 
 static bool needs_admin(const struct account_change *change)
 {
@@ -65,8 +66,13 @@ static enum node_outcome check_account(const struct leader_check *leader,
         change.operation == ACCOUNT_ENROL || change.operation == ACCOUNT_CONNECT) {
         return NODE_OK;
     }
-    bool is_allowed = leader->principal != NULL &&
-                      (!needs_admin(&change) || leader_check_has_rights(leader, AUTH_USERS));
+    if (leader->principal == NULL) {
+        return NODE_FORBIDDEN;
+    }
+    const bool is_allowed =
+        change.operation == ACCOUNT_SET_DISABLED
+            ? end_users_may_administer(leader, change.user_id)
+            : !needs_admin(&change) || leader_check_has_rights(leader, AUTH_USERS);
     return is_allowed ? NODE_OK : NODE_FORBIDDEN;
 }
 

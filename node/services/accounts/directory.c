@@ -176,17 +176,15 @@ static int add_record(void *context, struct bytes key, struct bytes value)
 
 static int read_all(struct directory *directory, struct batch *added)
 {
-    const struct record_key prefix = RECORD_PREFIX(account_record);
-    struct record_key after = prefix;
+    struct bytes after = {0};
     for (;;) {
         size_t before = added->ids.count;
-        int rc = chat_walk_values(directory->chat, record_key_bytes(&after),
-                                  record_key_bytes(&prefix), PAGE_ACCOUNTS, add_record, added);
+        int rc = chat_walk_team(directory->chat, (struct bytes){0}, after, PAGE_ACCOUNTS,
+                                add_record, added);
         if (rc != 0 || added->ids.count == before) {
             return rc;
         }
-        after =
-            RECORD_KEY(account_record, bytes_of_text(added->ids.items[added->ids.count - 1].text));
+        after = bytes_of_text(added->ids.items[added->ids.count - 1].text);
     }
 }
 

@@ -1,16 +1,20 @@
 /* Finding, creating and administering accounts. */
+#include "auth/guest.h"
 #include "base/errors.h"
 #include "base/memory.h"
 #include "base/unconst.h"
 #include "chat/activity/activity_queries.h"
+#include "chat/end_users/end_user_queries.h"
 #include "chat/notifications/notifications.h"
 #include "chat/records/record_queries.h"
+#include "dispatch/access/apps.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_status.h"
 #include "dispatch/login/readable_id.h"
 #include "services/accounts/account_calls.h"
 #include "services/accounts/accounts.h"
 #include "services/accounts/avatar_name.h"
+#include "services/end_users/end_users.h"
 #include "services/guests/guests.h"
 #include "services/hooks/hooks.h"
 #include "services/languages/languages.h"
@@ -74,6 +78,7 @@ struct user_rows {
     bool is_admin;
     /* What an account must have, beyond what its id was listed for. */
     uint64_t flag;
+    uint64_t excluded_flag; /* unless it is `flag` */
     struct bytes prefix;
     struct bytes query;
     char after[ACCOUNT_ID_BYTES_MAX + 1];     /* the last id that ListUsers has looked at */
@@ -102,7 +107,8 @@ static void finish_rows(struct user_rows *rows, int rc, const ProtobufCMessage *
     buf_finish(&rows->account);
     buf_finish(&rows->folded);
     free(rows->contacts);
-    if (rc == 0) {
+    rc = rc == 0 ? end_users_add_details(rows->work, rows->users, rows->n_users) : rc;
+    if (rc == 0 && !principal_is_end_user(rows->work->call->caller.principal)) {
         namesakes_mark(&accounts_indexes_of(rows->work)->namesakes, rows->users, rows->n_users);
     }
     work_respond(rows->work, rc, response);
@@ -110,7 +116,7 @@ static void finish_rows(struct user_rows *rows, int rc, const ProtobufCMessage *
 
 static bool is_wanted(struct user_rows *rows, const struct account *account)
 {
-    if ((account->flags & rows->flag) != rows->flag) {
+    if ((account->flags & (rows->flag | rows->excluded_flag)) != rows->flag) {
         return false;
     }
     if (rows->query.size > 0) {
@@ -151,7 +157,10 @@ static int add_row(struct user_rows *rows, struct bytes id)
     bool is_caller = bytes_equal(id, bytes_of_text(caller->subject));
     if (principal_is_guest(caller) && !is_caller) {
         account = (struct account){
-            .id = account.id, .name = account.name, .avatar_version = account.avatar_version};
+            .id = account.id,
+            .name = account.name,
+            .avatar_version = account.avatar_version,
+            .flags = principal_is_end_user(caller) ? 0 : account.flags & ACCOUNT_IS_END_USER};
     }
     Raftogram__V1__User *user =
         accounts_create_user(rows->work, &account, rows->is_admin || is_caller);
@@ -281,18 +290,37 @@ static const uint64_t filter_flags[] = {
     [RAFTOGRAM__V1__LIST_USERS_REQUEST__FILTER__GUESTS] = ACCOUNT_IS_GUEST,
     [RAFTOGRAM__V1__LIST_USERS_REQUEST__FILTER__UNCLAIMED] = ACCOUNT_IS_UNCLAIMED,
     [RAFTOGRAM__V1__LIST_USERS_REQUEST__FILTER__DISABLED] = ACCOUNT_IS_DISABLED,
+    [RAFTOGRAM__V1__LIST_USERS_REQUEST__FILTER__END_USERS] = ACCOUNT_IS_END_USER,
 };
+
+/* `access` alone lists only end users. */
+static uint32_t find_filter_rights(const struct work *work)
+{
+    const Raftogram__V1__ListUsersRequest *request = (const void *)work->call->request;
+    if (request->filter == RAFTOGRAM__V1__LIST_USERS_REQUEST__FILTER__END_USERS) {
+        return END_USERS_RIGHTS;
+    }
+    if (request->filter != RAFTOGRAM__V1__LIST_USERS_REQUEST__FILTER__EVERYBODY) {
+        return AUTH_USERS;
+    }
+    const uint32_t rights = AUTH_USERS | AUTH_PRIVATE_CREATE;
+    const bool is_allowed =
+        work_is_granted(work, rights) ||
+        (work->admission_rules != NULL &&
+         access_is_app(work->dispatch, work->admission_rules, work->call->caller.principal));
+    return is_allowed ? 0 : rights;
+}
 
 static bool list_users_prepare(struct work *work)
 {
     const Raftogram__V1__ListUsersRequest *request = (const void *)work->call->request;
     work->request.kind = NODE_REQUEST_READ;
-    work->further_right =
-        request->filter != RAFTOGRAM__V1__LIST_USERS_REQUEST__FILTER__EVERYBODY ? AUTH_USERS : 0;
+    work->further_right = find_filter_rights(work);
     return accounts_check_enabled(work) &&
            ((size_t)request->filter < sizeof(filter_flags) / sizeof(filter_flags[0]) ||
-            work_refuse_field(work, "INVALID_FIELD",
-                              "filter must be EVERYBODY, GUESTS, UNCLAIMED or DISABLED")) &&
+            work_refuse_field(
+                work, "INVALID_FIELD",
+                "filter must be EVERYBODY, GUESTS, UNCLAIMED, DISABLED or END_USERS")) &&
            (request->prefix[0] == '\0' || request->query[0] == '\0' ||
             work_refuse_field(work, "INVALID_FIELD", "give prefix or query, but not both")) &&
            ((strlen(request->prefix) <= ACCOUNT_NAME_BYTES_MAX &&
@@ -321,6 +349,16 @@ static int list_indexed(struct user_rows *rows, size_t count, struct buf *ids, b
                              bytes_of_text(request->query), rows->flag, rows->after, count, ids)
             : chat_list_accounts(rows->work->dispatch->chat, prefix, bytes_of_text(rows->after),
                                  count, ids);
+    *has_more = account_list_count(buf_bytes(ids)) == count;
+    return rc;
+}
+
+/* End users are in no index of names, so add_row() compares each of them with a search. */
+static int list_end_users(struct user_rows *rows, size_t count, struct buf *ids, bool *has_more)
+{
+    count = rows->prefix.size + rows->query.size > 0 ? PAGE_LIMIT_MAX : count;
+    const int rc =
+        chat_list_end_users(rows->work->dispatch->chat, bytes_of_text(rows->after), count, ids);
     *has_more = account_list_count(buf_bytes(ids)) == count;
     return rc;
 }
@@ -377,9 +415,10 @@ static void list_some(struct reader_job *job, struct reader *reader)
     const size_t limit = work_clamp_limit(request->limit);
     SCOPED(buf) ids = {};
     bool has_more = false;
-    int rc = rows->contacts != NULL
-                 ? list_for_guest(rows, &ids, &has_more)
-                 : list_indexed(rows, limit + 1 - rows->n_users, &ids, &has_more);
+    const size_t count = limit + 1 - rows->n_users;
+    int rc = rows->contacts != NULL              ? list_for_guest(rows, &ids, &has_more)
+             : rows->flag == ACCOUNT_IS_END_USER ? list_end_users(rows, count, &ids, &has_more)
+                                                 : list_indexed(rows, count, &ids, &has_more);
     struct bytes rest = buf_bytes(&ids);
     for (struct bytes id; rc == 0 && rows->n_users <= limit && account_list_next(&rest, &id);) {
         rc = id.size < sizeof(rows->after) ? add_row(rows, id) : ERR_CORRUPT;
@@ -409,10 +448,13 @@ static void list_users_read(struct work *work)
     accounts_fold(bytes_of_text(request->prefix), PREFIX_BYTES_MAX, &work->command);
     memcpy(rows->after, request->after_user_id, strlen(request->after_user_id) + 1);
     rows->flag = filter_flags[request->filter];
+    rows->excluded_flag = ACCOUNT_IS_END_USER;
     if (principal_is_guest(work->call->caller.principal)) {
+        rows->contacts = NEW(*rows->contacts);
+    }
+    if (rows->contacts != NULL || rows->flag == ACCOUNT_IS_END_USER) {
         rows->prefix = buf_bytes(&work->command);
         rows->query = bytes_of_text(request->query);
-        rows->contacts = NEW(*rows->contacts);
     }
     if (buf_failed(&work->command)) {
         finish_rows(rows, ERR_NOMEM, NULL);
@@ -526,6 +568,7 @@ static bool set_disabled_prepare(struct work *work)
     if (task == NULL || !accounts_take_subject(task, request->user_id)) {
         return false;
     }
+    work->further_right = end_users_rights_over(task->change.user_id);
     task->change.options = request->is_disabled ? ACCOUNT_WITH_DISABLED : 0;
     work->waives_recent_login =
         request->is_disabled || !accounts_has_powerful_roles(work, task->change.user_id);
@@ -609,9 +652,9 @@ const struct method_row user_methods[] = {
     METHOD(GET_USERS, "GetUsers", ANY_CALLER, METHOD_COMPRESSIBLE | METHOD_FOR_END_USERS,
            get_users_prepare, work_finish_with_outcome, get_users_read,
            .request_size = DISPATCH_REQUEST_LARGE),
-    METHOD(LIST_USERS, "ListUsers", AUTH_USERS | AUTH_PRIVATE_CREATE,
-           METHOD_FOR_APPS | METHOD_COMPRESSIBLE | METHOD_FOR_END_USERS, list_users_prepare,
-           work_finish_with_outcome, list_users_read),
+    METHOD(LIST_USERS, "ListUsers", END_USERS_RIGHTS | AUTH_PRIVATE_CREATE,
+           METHOD_FOR_APPS | METHOD_COMPRESSIBLE, list_users_prepare, work_finish_with_outcome,
+           list_users_read),
     METHOD(SUGGEST_USER_ID, "SuggestUserId", ANY_CALLER, METHOD_OPEN, suggest_user_id_prepare,
            suggest_user_id_applied),
     METHOD(CREATE_USER, "CreateUser", AUTH_USERS,
@@ -626,7 +669,7 @@ const struct method_row user_methods[] = {
     METHOD(SET_ROLES, "SetRoles", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN,
            set_roles_prepare, accounts_respond_user, .event = set_roles_event,
            .activity = "Changing an account"),
-    METHOD(SET_DISABLED, "SetDisabled", AUTH_USERS,
+    METHOD(SET_DISABLED, "SetDisabled", END_USERS_RIGHTS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_RECENT_LOGIN, set_disabled_prepare,
            set_disabled_applied, .event = set_disabled_event,
            .activity = "Disabling or enabling an account"),

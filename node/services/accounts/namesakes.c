@@ -6,6 +6,7 @@
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "base/memory.h"
+#include "chat/end_users/end_user.h"
 #include "chat/hash_table.h"
 #include "services/accounts/skeleton.h"
 
@@ -154,7 +155,7 @@ static int put_account(struct namesakes *namesakes, const struct account *accoun
 
 struct reading {
     struct namesakes *namesakes;
-    struct record_key last;
+    struct bytes last_id; /* a view of the table */
     size_t count;
 };
 
@@ -166,7 +167,7 @@ static int put_record(void *context, struct bytes key, struct bytes value)
     int rc = RECORD_DECODE(account_record, value, &account);
     rc = rc == 0 ? put_account(reading->namesakes, &account) : rc;
     if (rc == 0) {
-        reading->last = RECORD_KEY(account_record, account.id);
+        reading->last_id = bytes_of_text(find_person(reading->namesakes, account.id)->id);
         reading->count++;
     }
     return rc;
@@ -174,15 +175,13 @@ static int put_record(void *context, struct bytes key, struct bytes value)
 
 static int read_all(struct namesakes *namesakes)
 {
-    const struct record_key prefix = RECORD_PREFIX(account_record);
-    struct reading reading = {.namesakes = namesakes, .last = prefix};
+    struct reading reading = {.namesakes = namesakes};
     int rc;
     clear(namesakes);
     do {
-        const struct record_key after = reading.last;
         reading.count = 0;
-        rc = chat_walk_values(namesakes->chat, record_key_bytes(&after), record_key_bytes(&prefix),
-                              PAGE_ACCOUNTS, put_record, &reading);
+        rc = chat_walk_team(namesakes->chat, (struct bytes){0}, reading.last_id, PAGE_ACCOUNTS,
+                            put_record, &reading);
     } while (rc == 0 && reading.count > 0);
     return rc;
 }
@@ -243,7 +242,8 @@ void namesakes_mark(struct namesakes *namesakes, Raftogram__V1__User *const *use
     pthread_mutex_lock(&namesakes->lock);
     update(namesakes);
     for (size_t i = 0; i < count; i++) {
-        users[i]->is_name_shared = !namesakes->is_built || is_shared(namesakes, users[i]);
+        users[i]->is_name_shared = !end_user_is_id(bytes_of_text(users[i]->user_id)) &&
+                                   (!namesakes->is_built || is_shared(namesakes, users[i]));
     }
     pthread_mutex_unlock(&namesakes->lock);
 }

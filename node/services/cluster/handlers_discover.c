@@ -30,6 +30,6 @@ static void respond(struct work *work)
 }
 
 const struct method_row discover_methods[] = {
-    METHOD(DISCOVER, "Discover", ANY_CALLER, 0, prepare, respond),
+    METHOD(DISCOVER, "Discover", ANY_CALLER, METHOD_FOR_END_USERS, prepare, respond),
     {0},
 };

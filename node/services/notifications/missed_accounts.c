@@ -3,7 +3,6 @@
 
 #include "base/array.h"
 #include "chat/accounts/account_queries.h"
-#include "chat/records/record_queries.h"
 
 static int compare(const void *a, const void *b)
 {
@@ -28,15 +27,11 @@ static int add_account(void *context, struct bytes key, struct bytes value)
 static int load(struct missed_accounts *accounts, struct chat *chat)
 {
     enum { PAGE = 256 };
-    struct record_key after = {0};
     int rc = 0;
     accounts->count = 0;
     for (size_t end = 0; rc == 0 && accounts->count == end; end += PAGE) {
-        if (end > 0) {
-            after = RECORD_KEY(account_record, bytes_of_text(accounts->entries[end - 1].user_id));
-        }
-        rc = chat_walk_records(chat, end > 0 ? &after : NULL, RECORD_PREFIX(account_record), PAGE,
-                               add_account, accounts);
+        const struct bytes after = bytes_of_text(end > 0 ? accounts->entries[end - 1].user_id : "");
+        rc = chat_walk_team(chat, (struct bytes){0}, after, PAGE, add_account, accounts);
     }
     if (accounts->count > 0) {
         qsort(accounts->entries, accounts->count, sizeof(*accounts->entries), compare);

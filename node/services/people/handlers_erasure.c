@@ -7,6 +7,7 @@
 #include "dispatch/handler.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/accounts/accounts.h"
+#include "services/end_users/end_users.h"
 #include "services/people/people.h"
 
 #include <time.h>
@@ -73,6 +74,7 @@ static bool erase_prepare(struct work *work)
 {
     const Raftogram__V1__EraseUserRequest *request = (const void *)work->call->request;
     work->start = erase_start;
+    work->further_right = end_users_rights_over(bytes_of_text(request->user_id));
     work->request.may_repeat = true;
     return accounts_check_enabled(work) &&
            (account_is_id(bytes_of_text(request->user_id)) ||
@@ -133,7 +135,7 @@ static bool erase_event(const struct command *command, struct admin_event *out)
 }
 
 const struct method_row erasure_methods[] = {
-    METHOD(ERASE_USER, "EraseUser", AUTH_USERS,
+    METHOD(ERASE_USER, "EraseUser", END_USERS_RIGHTS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_IRREVERSIBLE, erase_prepare, erase_applied,
            .event = erase_event, .activity = "Erasing an account"),
     {0},

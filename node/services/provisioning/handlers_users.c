@@ -1,6 +1,7 @@
 /* ProvisionUser, DeprovisionUser and ListProvisionedUsers. */
 #include "base/errors.h"
 #include "base/unconst.h"
+#include "chat/accounts/account_queries.h"
 #include "chat/accounts/addresses.h"
 #include "chat/provisioning/lookup.h"
 #include "chat/record_codec.h"
@@ -272,8 +273,8 @@ static int list_candidates(struct listing *listing)
     if (has_field(listing->fields, PROVISIONED_EMAIL)) {
         return lookup_address(reader, bytes_of_text(filter->email), &listing->ids);
     }
-    return chat_walk_records(reader->chat, NULL, RECORD_PREFIX(account_record), SIZE_MAX,
-                             add_if_seen, &listing->ids);
+    return chat_walk_team(reader->chat, (struct bytes){0}, (struct bytes){0}, SIZE_MAX, add_if_seen,
+                          &listing->ids);
 }
 
 static bool is_same_text(struct listing *listing, size_t text)
