@@ -51,6 +51,9 @@ static int export_hook(struct store *store, struct store_read *read, const uint8
     append_member(&row, "name", hook.name);
     append_member(&row, "creatorId", hook.creator);
     buf_printf(&row, ",\"isIncoming\":%s", hook.kind == HOOK_INCOMING ? "true" : "false");
+    if (hook_is_global(&hook)) {
+        buf_append_text(&row, ",\"allConversations\":true");
+    }
     if (hook.kind != HOOK_INCOMING) {
         append_member(&row, "url", hook.origin);
         append_member(&row, "format", bytes_of_text(hook.kind == HOOK_SLACK ? "SLACK" : "JSON"));

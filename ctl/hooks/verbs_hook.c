@@ -42,6 +42,11 @@ static int read_secret_operand(struct cluster *cluster, const char *operand, str
     return code;
 }
 
+static bool is_for_all(const struct arguments *arguments)
+{
+    return (arguments->options & OPTION(ALL_CONVERSATIONS)) != 0;
+}
+
 /* ---- add ---- */
 
 /* Without http.public_url, the URL is that of a node, if the caller may know its address. */
@@ -100,8 +105,9 @@ static int add_outgoing(struct cluster *cluster, const struct arguments *argumen
     Raftogram__V1__CreateOutgoingHookRequest request =
         RAFTOGRAM__V1__CREATE_OUTGOING_HOOK_REQUEST__INIT;
     SCOPED_PROTO Raftogram__V1__CreateOutgoingHookResponse *response = NULL;
-    request.channel_id = arguments->operands[1];
-    request.name = arguments->operands[2];
+    request.all_conversations = is_for_all(arguments);
+    request.channel_id = field_of_text(request.all_conversations ? NULL : arguments->operands[1]);
+    request.name = arguments->operands[arguments->operand_count - 2];
     request.url = field_of_text(url);
     const bool is_slack = arguments->format != NULL && strcmp(arguments->format, "slack") == 0;
     request.format =
@@ -124,7 +130,11 @@ static int add_outgoing(struct cluster *cluster, const struct arguments *argumen
 
 static int run_add(struct cluster *cluster, const struct arguments *arguments)
 {
-    if (arguments->operand_count == 3) {
+    if (is_for_all(arguments) && arguments->operand_count != 3) {
+        complain("hook add -all-conversations wants NAME and URL, and no CHANNEL");
+        return EXIT_USAGE;
+    }
+    if (!is_for_all(arguments) && arguments->operand_count == 3) {
         if ((arguments->options & OPTION(FORMAT)) != 0) {
             complain("-format is for an outgoing hook: give its URL after the name");
             return EXIT_USAGE;
@@ -132,7 +142,7 @@ static int run_add(struct cluster *cluster, const struct arguments *arguments)
         return add_incoming(cluster, arguments);
     }
     SCOPED(buf) url = {};
-    int code = read_secret_operand(cluster, arguments->operands[3], &url);
+    int code = read_secret_operand(cluster, arguments->operands[arguments->operand_count - 1], &url);
     return code != 0 ? code : add_outgoing(cluster, arguments, buf_text(&url));
 }
 
@@ -152,6 +162,10 @@ static void add_row(struct table *table, const void *item)
         table_add_text(table, "incoming");
         table_add_text(table, "-");
         table_add_text(table, "-");
+    } else if (hook->scope_case == RAFTOGRAM__V1__HOOK__SCOPE_ALL_CONVERSATIONS) {
+        table_add_text(table, "all conversations");
+        table_add_text(table, hook->url);
+        table_add_text(table, "-");
     } else {
         table_add_text(table, is_slack ? "outgoing, slack" : "outgoing, json");
         table_add_text(table, hook->url);
@@ -168,13 +182,14 @@ static void add_row(struct table *table, const void *item)
 /* With -o json, each page is a line. */
 static int run_list(struct cluster *cluster, const struct arguments *arguments)
 {
-    if (arguments->operand_count < 2 && arguments->creator == NULL) {
-        complain("hook list wants CHANNEL or -creator USER; see raftogramctl hook -h");
+    if (arguments->operand_count < 2 && arguments->creator == NULL && !is_for_all(arguments)) {
+        complain("hook list wants CHANNEL or -creator USER, or -all-conversations; see raftogramctl hook -h");
         return EXIT_USAGE;
     }
     Raftogram__V1__ListHooksRequest request = RAFTOGRAM__V1__LIST_HOOKS_REQUEST__INIT;
     request.channel_id = field_of_text(arguments->operands[1]);
     request.creator_id = field_of_text(arguments->creator);
+    request.all_conversations = is_for_all(arguments);
     const bool has_channel = request.channel_id[0] != '\0';
     SCOPED(pager) pager = {
         .cluster = cluster,
@@ -405,8 +420,8 @@ static int run_test(struct cluster *cluster, const struct arguments *arguments)
 static int run_hook(struct cluster *cluster, const struct arguments *arguments)
 {
     static const struct action actions[] = {
-        {"add", "CHANNEL NAME [URL|-]", 2, 3, OPTION(FORMAT), run_add},
-        {"list", "CHANNEL or -creator USER", 0, 1, OPTION(CREATOR), run_list},
+        {"add", "CHANNEL NAME [URL|-]", 2, 3, OPTION(FORMAT) | OPTION(ALL_CONVERSATIONS), run_add},
+        {"list", "CHANNEL or -creator USER", 0, 1, OPTION(CREATOR) | OPTION(ALL_CONVERSATIONS), run_list},
         {"remove", "ID", 1, 1, 0, run_remove},
         {"adopt", "ID [URL|-]", 1, 2, 0, run_adopt},
         {"test", "URL|- [TEXT], or ID [TEXT] -channel C", 1, 2, OPTION(CHANNEL), run_test},
@@ -422,15 +437,19 @@ static int run_hook(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_hook = {
     .name = "hook",
-    .synopsis = "add|list|remove|adopt|test ARGUMENT... [-format F] [-channel C] [-creator U]",
+    .synopsis = "add|list|remove|adopt|test ARGUMENT... [-format F] [-channel C] [-creator U] [-all-conversations]",
     .summary = "Manages a channel's webhooks",
     .help =
         "  add CHANNEL NAME            creates an incoming hook, and prints its URL\n"
         "  add CHANNEL NAME URL|-      creates an outgoing hook that posts new messages to\n"
         "                              URL, and prints the secret that signs them\n"
         "    -format json|slack        what it posts (default json)\n"
+        "  add -all-conversations NAME URL|-\n"
+        "                              the same for every channel that you own or that has\n"
+        "                              an end user; it needs `access`\n"
         "  list CHANNEL                the hooks, and how far each has delivered\n"
         "  list -creator USER          a person's hooks in all channels; another's need `users`\n"
+        "  list -all-conversations     your hooks for all conversations; with `users`, everybody's\n"
         "  remove ID                   ends a hook\n"
         "  adopt ID [URL|-]            makes a paused hook yours, with the same secret; an\n"
         "                              outgoing one posts to URL from then on\n"
@@ -447,7 +466,7 @@ const struct verb verb_hook = {
         "  raftogramctl hook add general archive https://archive.example.com/in\n",
     .operands_min = 1,
     .operands_max = ARGUMENTS_OPERANDS_MAX,
-    .options = OPTION(FORMAT) | OPTION(CHANNEL) | OPTION(CREATOR),
+    .options = OPTION(FORMAT) | OPTION(CHANNEL) | OPTION(CREATOR) | OPTION(ALL_CONVERSATIONS),
     .first_operand = "add|list|remove|adopt|test",
     .formats = {"json", "slack"},
     .run = run_hook,

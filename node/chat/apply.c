@@ -13,6 +13,7 @@
 #include "chat/attention/apply_attention.h"
 #include "chat/channel_names/apply_names.h"
 #include "chat/command_type.h"
+#include "chat/conversations/summaries.h"
 #include "chat/deletions.h"
 #include "chat/groups/apply_group_grants.h"
 #include "chat/holds/apply_holds.h"
@@ -299,9 +300,13 @@ static void publish(struct chat *chat)
                               channel->id != channel->published_id;
         add_arrival(arrivals, channel, &channel->arrivals_round);
         add_arrival(&chat->activity, channel, &channel->activity_round);
+        add_arrival(&chat->traffic, channel, &channel->traffic_round);
         overlay_publish_channel(&chat->overlay, channel);
         touched->number = channel->number;
         touched->last_sequence = channel->state.last_sequence;
+        if (conversation_is_marked(channel_id(channel))) {
+            summaries_note_change(chat, channel->number, applier->working.applied_index);
+        }
         if (!stays_absent) {
             add_news(news, channel, touched->is_deleted);
         }
@@ -314,6 +319,7 @@ static void publish(struct chat *chat)
     changes->published_bytes = changes->items.size;
     arrivals->published_bytes = arrivals->items.size;
     chat->activity.published_bytes = chat->activity.items.size;
+    chat->traffic.published_bytes = chat->traffic.items.size;
     overlay_publish_values(&chat->overlay);
     chat->published = applier->working;
     atomic_store_explicit(&chat->applied, applier->working.applied_index, memory_order_release);
@@ -326,7 +332,9 @@ void chat_apply_end(struct chat *chat)
     apply_end_read(chat);
     pthread_mutex_lock(&chat->lock);
     CHECK(chat->is_batch_open);
+    const bool had_traffic = chat->traffic.published_bytes > 0;
     publish(chat);
+    const bool is_traffic_new = !had_traffic && chat->traffic.published_bytes > 0;
     chat->is_batch_open = false;
     if (chat->is_freeze_wanted) {
         chat_freeze(chat, chat->spare);
@@ -347,6 +355,9 @@ void chat_apply_end(struct chat *chat)
     }
     if (have_hooks_changed) {
         hub_wake_channel(chat->hub, HUB_HOOKS);
+    }
+    if (is_traffic_new) {
+        hub_wake_channel(chat->hub, HUB_TRAFFIC);
     }
     hub_wake_deferred(chat->hub);
     applier->touched_count = 0;

@@ -135,6 +135,7 @@ void chat_destroy(struct chat *chat)
     buf_finish(&chat->changes.items);
     buf_finish(&chat->arrivals.items);
     buf_finish(&chat->activity.items);
+    buf_finish(&chat->traffic.items);
     free(chat->applier.touched);
     free(chat->applier.items);
     free(chat->applier.results);
@@ -311,6 +312,7 @@ static void replace(struct chat *chat, struct chat_backing *backing, struct gene
     chat->changes.is_lost = true;
     chat->arrivals.is_lost = true;
     chat->activity.is_lost = true;
+    chat->traffic.is_lost = true;
     known_ids_finish(&chat->known_ids);
     chat->erased_log.count += ERASED_LOG_MAX + 1; /* nobody knows what was deleted meanwhile */
     atomic_store_explicit(&chat->durable_applied, meta->applied_index, memory_order_release);

@@ -22,6 +22,8 @@
 /* From so many records on, a command is worth the shortcuts that take memory. */
 #define LARGE_COMMAND_RECORDS 64
 
+#define CHAT_CHANGE_SLOTS 65521 /* a prime, since the numbers of channels may have a stride */
+
 /* A channel that the open batch changed. */
 struct touched_channel {
     struct overlay_channel *channel;
@@ -127,6 +129,7 @@ struct chat {
     struct channel_news changes;
     struct channel_news arrivals;
     struct channel_news activity;
+    struct channel_news traffic;
     struct store_meta published;
     struct store_meta durable;
     bool has_retry; /* the last commit of the frozen generation failed, with: */
@@ -155,6 +158,8 @@ struct chat {
     atomic_uint_fast64_t messages_applied;
     atomic_uint_fast64_t tail_hits;
     atomic_uint_fast64_t tail_misses;
+    /* No private channel whose number falls into a slot has changed after the log index there. */
+    atomic_uint_fast64_t change_indexes[CHAT_CHANGE_SLOTS];
 };
 
 /* Begin a read of the newest store: without the lock held, and with it. */

@@ -17,6 +17,8 @@
 
 /* In place of a channel's number: its subscriptions are woken when a hook is created or removed. */
 #define HUB_HOOKS UINT64_MAX
+/* The same when there is traffic to take (channels/channel_news.h). */
+#define HUB_TRAFFIC (UINT64_MAX - 1)
 
 struct hub;
 

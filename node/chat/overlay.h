@@ -68,6 +68,7 @@ struct overlay_channel {
     uint64_t changes_round;    /* the same for the list of changes */
     uint64_t arrivals_round;   /* and of arrivals */
     uint64_t activity_round;   /* and of the activity */
+    uint64_t traffic_round;    /* and of the traffic */
     uint64_t extent_sequence;  /* of `extent`; 0: none is known */
     struct store_extent extent;
     unsigned pins;        /* by generations, readers, apply: it must stay in the table */

@@ -14,6 +14,7 @@ extern const struct leader_job *const make_private_jobs[];
 extern const struct leader_job *const groups_jobs[];
 extern const struct leader_job *const guests_jobs[];
 extern const struct leader_job *const holds_jobs[];
+extern const struct leader_job *const hooks_jobs[];
 extern const struct leader_job *const messages_jobs[];
 extern const struct leader_job *const people_jobs[];
 extern const struct leader_job *const scheduled_jobs[];

@@ -1,10 +1,11 @@
 /* A series of commands about webhooks, applied by two replicas.
- * Every hook must belong to a living channel, and nothing else may be stored.
+ * Every hook must be global or belong to a living channel, and nothing else may be stored.
  *
  * An entry takes 4 bytes, which choose from small sets so that entries meet. Unlike the simulator's
  * clients, it also uses a private channel, and may cut a hook or a list of reports short. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/hex.h"
 #include "chat/channels/conversation.h"
 #include "chat/hooks/hook_queries.h"
 #include "chat/messages/records.h"
@@ -57,6 +58,28 @@ static void encode_change(struct command *command, enum hook_operation operation
     buf_finish(&value);
 }
 
+/* The first entries create the channels whose lives it reports. */
+static void encode_global(const struct command *command, const uint8_t *secret, uint8_t detail,
+                          struct buf *out)
+{
+    SCOPED(buf) hook = {}, positions = {};
+    char id[2 * HOOK_ID_BYTES + 1];
+    hex_write(secret, HOOK_ID_BYTES, id);
+    RECORD_ENCODE(hook_record,
+                  (&(struct hook){.kind = detail >= 224 ? HOOK_INCOMING : HOOK_JSON,
+                                  .name = command->author_id,
+                                  .secret = {secret, HOOK_SECRET_BYTES},
+                                  .creator = command->author_id}),
+                  &hook);
+    global_reports_add(&positions, &(struct global_report){secret, detail / 8 % 4, detail / 32});
+    const struct global_hook_change change = {.operation = detail % 8,
+                                              .hook_id = bytes_of_text(id),
+                                              .hook = buf_bytes(&hook),
+                                              .former_creator = command->payload,
+                                              .positions = buf_bytes(&positions)};
+    global_hook_append_command(&change, (struct command){}, out);
+}
+
 static void take_entry(struct input *input, struct buf *out)
 {
     uint8_t what = take_u8(input) % (sizeof(kinds) / sizeof(kinds[0]));
@@ -71,6 +94,10 @@ static void take_entry(struct input *input, struct buf *out)
         .reach = (uint8_t)(REACH_PRIVATE | who / 8),
     };
     account_subject_key(command.author_id, command.guard.subject);
+    if (command.kind == COMMAND_HOOK && which >= 192) {
+        encode_global(&command, PICK(secrets, which), detail, out);
+        return;
+    }
     if (command.kind == COMMAND_HOOK) {
         encode_change(&command, HOOK_CREATE + what, PICK(secrets, which), detail, out);
         return;
@@ -95,9 +122,13 @@ static void check_listed(struct chat *chat, const uint8_t *id, const struct hook
     struct channel_info channel;
     struct buf ids = {0};
     size_t count = 0;
-    CHECK(chat_find_channel(chat, hook->channel_id, &channel) == 0);
-    CHECK(channel_info_life(&channel) == hook->life);
-    CHECK(chat_list_hooks(chat, &channel, &ids) == 0);
+    if (hook_is_global(hook)) {
+        CHECK(chat_list_global_hooks(chat, &ids) == 0);
+    } else {
+        CHECK(chat_find_channel(chat, hook->channel_id, &channel) == 0);
+        CHECK(channel_info_life(&channel) == hook->life);
+        CHECK(chat_list_hooks(chat, &channel, &ids) == 0);
+    }
     for (size_t at = 0; at < ids.size; at += HOOK_ID_BYTES) {
         count += ids.data[at] == id[0];
     }

@@ -38,6 +38,11 @@ void chat_record_activity(struct chat *chat, bool is_wanted)
     atomic_store(&chat->activity.watchers, is_wanted);
 }
 
+void chat_record_traffic(struct chat *chat, bool is_wanted)
+{
+    atomic_store(&chat->traffic.watchers, is_wanted);
+}
+
 void channel_news_add(struct channel_news *news, struct channel_news_item item)
 {
     if (!channel_news_is_wanted(news)) {
@@ -98,6 +103,11 @@ bool chat_take_arrivals(struct chat *chat, struct buf *out)
 bool chat_take_activity(struct chat *chat, struct buf *out)
 {
     return take(chat, &chat->activity, out);
+}
+
+bool chat_take_traffic(struct chat *chat, struct buf *out)
+{
+    return take(chat, &chat->traffic, out);
 }
 
 bool channel_news_next(struct bytes *news, struct channel_news_item *out)

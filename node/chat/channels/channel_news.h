@@ -1,6 +1,6 @@
-/* Which channels have changed, in four lists: the *news* for the thread that serves WatchChannels,
- * the *changes* for the search index, the *arrivals* for Web Push, and the *activity* for Socket
- * Mode. Nothing is recorded while nobody wants it. */
+/* Which channels have changed, in five lists: the *news* for the thread that serves WatchChannels,
+ * the *changes* for the search index, the *arrivals* for Web Push, the *activity* for Socket
+ * Mode, and the *traffic* for global hooks. Nothing is recorded while nobody wants it. */
 #ifndef RAFTOGRAM_CHAT_CHANNEL_NEWS_H
 #define RAFTOGRAM_CHAT_CHANNEL_NEWS_H
 
@@ -45,6 +45,9 @@ bool chat_take_arrivals(struct chat *chat, struct buf *out);
 /* The same for the activity: arrivals without subjects. */
 void chat_record_activity(struct chat *chat, bool is_wanted);
 bool chat_take_activity(struct chat *chat, struct buf *out);
+/* The same for the traffic, which is like the activity. A new item wakes HUB_TRAFFIC. */
+void chat_record_traffic(struct chat *chat, bool is_wanted);
+bool chat_take_traffic(struct chat *chat, struct buf *out);
 /* Takes the next item from the front. Returns false at the end. */
 bool channel_news_next(struct bytes *news, struct channel_news_item *out);
 

@@ -5,6 +5,7 @@
 #include "chat/accounts/apply_holdings.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/channels/apply_access.h"
+#include "chat/hooks/global_hook.h"
 #include "chat/messages/send.h"
 
 #include <string.h>
@@ -110,6 +111,9 @@ static void remove_hook(struct record_access *records, const uint8_t *id, const 
     struct hook_counts counts = get_counts(records);
     drop(records, id, hook, &counts);
     relist(records, hook->life, id, false);
+    if (hook_is_global(hook)) {
+        RECORDS_PUT(records, &(struct global_sweep){}, global_sweep_record);
+    }
     put_counts(records, &counts);
 }
 
@@ -121,7 +125,7 @@ void records_remove_hook_of(struct record_access *records, const uint8_t *id, st
     }
 }
 
-/* ---- operations in a channel ---- */
+/* ---- operations ---- */
 
 /* Stores a hook that its creator does not hold yet. False: their share is full. */
 static bool put_hook(struct record_access *records, const uint8_t *id, const struct hook *hook,
@@ -136,6 +140,52 @@ static bool put_hook(struct record_access *records, const uint8_t *id, const str
     return true;
 }
 
+enum command_outcome records_add_hook(struct record_access *records, const uint8_t *id,
+                                      const struct hook *hook, uint64_t sequence,
+                                      uint64_t share_max)
+{
+    struct hook_counts counts = get_counts(records);
+    counts.all++;
+    counts.outgoing += hook->kind != HOOK_INCOMING;
+    const size_t listed_count =
+        records_get(records, RECORD_KEY(hook_list_record, hook->life)).size / HOOK_ID_BYTES;
+    if (counts.all > HOOKS_MAX || counts.outgoing > HOOKS_OUTGOING_MAX ||
+        listed_count >= (hook_is_global(hook) ? GLOBAL_HOOKS_MAX : HOOKS_OF_CHANNEL_MAX) ||
+        !put_hook(records, id, hook, share_max)) {
+        return COMMAND_TOO_MANY_HOOKS;
+    }
+    if (hook->kind == HOOK_INCOMING) {
+        records_put(records, RECORD_KEY(hook_secret_record, hook->secret.data),
+                    (struct bytes){id, HOOK_ID_BYTES});
+    } else {
+        put_position(records, id, &(struct hook_position){.sequence = sequence});
+    }
+    relist(records, hook->life, id, true);
+    put_counts(records, &counts);
+    return COMMAND_OK;
+}
+
+enum command_outcome records_adopt_hook(struct record_access *records, const uint8_t *id,
+                                        const struct hook *hook, struct hook adopted,
+                                        uint64_t share_max)
+{
+    adopted.name = hook->name;
+    adopted.secret = hook->secret;
+    adopted.channel_id = hook->channel_id;
+    adopted.life = hook->life;
+    adopted.created_ms = hook->created_ms;
+    put_holding(records, id, hook, false);
+    note_change(records->chat);
+    return put_hook(records, id, &adopted, share_max) ? COMMAND_OK : COMMAND_TOO_MANY_HOOKS;
+}
+
+/* A COMMAND_HOOK has none of a global hook's fields. */
+static bool decode_hook(const struct hook_change *change, struct hook *out)
+{
+    return RECORD_DECODE(hook_record, change->data, out) == 0 && out->created_ms == 0 &&
+           out->creator_since_ms == 0;
+}
+
 static enum command_outcome create(struct record_access *records, const struct hook_change *change,
                                    const struct overlay_channel *channel, uint64_t share_max)
 {
@@ -144,29 +194,12 @@ static enum command_outcome create(struct record_access *records, const struct h
     if (get_hook(records, id, &hook)) {
         return COMMAND_OK; /* a repetition */
     }
-    if (RECORD_DECODE(hook_record, change->data, &hook) != 0) {
+    if (!decode_hook(change, &hook)) {
         return COMMAND_REFUSED;
     }
     hook.channel_id = channel_id(channel);
     hook.life = apply_life_of(channel);
-    struct hook_counts counts = get_counts(records);
-    counts.all++;
-    counts.outgoing += hook.kind != HOOK_INCOMING;
-    if (counts.all > HOOKS_MAX || counts.outgoing > HOOKS_OUTGOING_MAX ||
-        records_get(records, RECORD_KEY(hook_list_record, hook.life)).size / HOOK_ID_BYTES >=
-            HOOKS_OF_CHANNEL_MAX ||
-        !put_hook(records, id, &hook, share_max)) {
-        return COMMAND_TOO_MANY_HOOKS;
-    }
-    if (hook.kind == HOOK_INCOMING) {
-        records_put(records, RECORD_KEY(hook_secret_record, hook.secret.data), change->id);
-    } else {
-        put_position(records, id,
-                     &(struct hook_position){.sequence = channel->state.last_sequence});
-    }
-    relist(records, hook.life, id, true);
-    put_counts(records, &counts);
-    return COMMAND_OK;
+    return records_add_hook(records, id, &hook, channel->state.last_sequence, share_max);
 }
 
 /* Only dispatch knows whether a hook is paused. Of two who adopt it at once, the second fails. */
@@ -174,20 +207,13 @@ static enum command_outcome adopt(struct record_access *records, const struct co
                                   const struct hook_change *change, const struct hook *hook)
 {
     struct hook adopted;
-    if (RECORD_DECODE(hook_record, change->data, &adopted) != 0 || adopted.kind != hook->kind) {
+    if (!decode_hook(change, &adopted) || adopted.kind != hook->kind) {
         return COMMAND_REFUSED;
     }
     if (!bytes_equal(hook->creator, command->payload)) {
         return bytes_equal(hook->creator, adopted.creator) ? COMMAND_OK : COMMAND_HOOK_NOT_PAUSED;
     }
-    adopted.name = hook->name;
-    adopted.secret = hook->secret;
-    adopted.channel_id = hook->channel_id;
-    adopted.life = hook->life;
-    put_holding(records, change->id.data, hook, false);
-    note_change(records->chat);
-    return put_hook(records, change->id.data, &adopted, command->share) ? COMMAND_OK
-                                                                        : COMMAND_TOO_MANY_HOOKS;
+    return records_adopt_hook(records, change->id.data, hook, adopted, command->share);
 }
 
 static void make_post(const struct command *command, const struct hook_change *change,
@@ -259,7 +285,7 @@ static void take_report(struct record_access *records, const struct hook_report 
     }
 }
 
-static enum command_outcome take_reports(struct record_access *records, struct bytes list)
+enum command_outcome records_take_hook_reports(struct record_access *records, struct bytes list)
 {
     struct hook_report report;
     for (size_t i = 0; i < HOOKS_OUTGOING_MAX && hook_reports_next(&list, &report); i++) {
@@ -279,7 +305,7 @@ int apply_hook(struct chat *chat, const struct command *command, struct hook_pos
         (change.operation == HOOK_ADOPT && !command->minds_leavers)) {
         *outcome = COMMAND_REFUSED;
     } else if (change.operation == HOOK_PROGRESS) {
-        *outcome = take_reports(&records, command->payload);
+        *outcome = records_take_hook_reports(&records, command->payload);
     } else {
         const enum channel_action action =
             change.operation == HOOK_DELETE ? CHANNEL_DELETE_HOOK : CHANNEL_MANAGE_HOOKS;

@@ -7,6 +7,18 @@
 #include "base/text.h"
 #include "chat/record_codec.h"
 
+#include <string.h>
+
+bool hook_list_has(struct bytes list, const uint8_t id[HOOK_ID_BYTES])
+{
+    for (size_t at = 0; at + HOOK_ID_BYTES <= list.size; at += HOOK_ID_BYTES) {
+        if (memcmp((const uint8_t *)list.data + at, id, HOOK_ID_BYTES) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool hook_is_name(struct bytes name)
 {
     for (size_t at = 0; at < name.size;) {

@@ -31,10 +31,20 @@ struct hook {
     /* Set by apply. */
     struct bytes channel_id; /* as it is stored (conversation.h) */
     uint64_t life;           /* of the channel (records.h) */
+    /* Only of a global hook (global_hook.h), in log time. */
+    uint64_t created_ms;
+    uint64_t creator_since_ms; /* its creation, or its last adoption */
 };
+
+static inline bool hook_is_global(const struct hook *hook)
+{
+    return hook->created_ms != 0;
+}
+
 RECORD_TYPE(hook_record, struct hook, const uint8_t id[HOOK_ID_BYTES]);
 /* The ids of a channel's hooks, ascending. */
 RECORD_TYPE(hook_list_record, struct bytes, uint64_t life);
+bool hook_list_has(struct bytes list, const uint8_t id[HOOK_ID_BYTES]);
 /* The id of an incoming hook: a credential. */
 RECORD_TYPE(hook_secret_record, struct bytes, const uint8_t hash[HOOK_SECRET_BYTES]);
 /* 1 to HOOK_NAME_BYTES_MAX bytes of UTF-8, without controls of any kind (base/text.h). */

@@ -2,7 +2,9 @@
 #include "chat/hooks/hook_queries.h"
 
 #include "base/errors.h"
+#include "chat/channels/conversation.h"
 #include "chat/chat_internal.h"
+#include "chat/end_users/end_user.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
 
@@ -52,6 +54,39 @@ int chat_list_hooks(struct chat *chat, const struct channel_info *channel, struc
 {
     int rc = get_record(chat, RECORD_KEY(hook_list_record, channel_info_life(channel)), out);
     return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+int chat_list_global_hooks(struct chat *chat, struct buf *out)
+{
+    int rc = get_record(chat, RECORD_KEY(hook_list_record, GLOBAL_HOOKS_LIFE), out);
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+/* The past is read last, so that it includes a period which has ended between the reads. */
+int chat_find_period(struct chat *chat, const struct channel_info *channel, uint64_t sequence,
+                     struct period *out)
+{
+    const uint64_t life = channel_info_life(channel);
+    SCOPED(buf) memory = {}, list = {};
+    struct conversation conversation;
+    struct end_user_channel end_users = {};
+    int rc = CHAT_READ(chat, &memory, &conversation, conversation_record, life);
+    if (rc == 0 && (conversation.flags & CONVERSATION_HAS_END_USERS) != 0) {
+        rc = CHAT_READ(chat, NULL, &end_users, end_user_channel_record, life);
+    }
+    if (rc == 0) {
+        rc = chat_read_record(chat, RECORD_KEY(past_periods_record, life), &list);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    for (struct bytes past = buf_bytes(&list); periods_next(&past, out);) {
+        if (out->last_sequence >= sequence) {
+            return 0;
+        }
+    }
+    *out = period_of(channel->last_sequence, conversation.owner, end_users.count > 0);
+    return 0;
 }
 
 static int add_id(void *context, struct bytes key, struct bytes value)

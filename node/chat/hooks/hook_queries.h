@@ -6,7 +6,7 @@
 #define RAFTOGRAM_CHAT_HOOK_QUERIES_H
 
 #include "chat/chat.h"
-#include "chat/hooks/hook.h"
+#include "chat/hooks/global_hook.h"
 
 /* True once there has been a hook. */
 bool chat_has_hooks(const struct chat *chat);
@@ -26,5 +26,10 @@ uint64_t chat_hooks_index(const struct chat *chat);
 [[nodiscard]] int chat_list_hooks(struct chat *chat, const struct channel_info *channel,
                                   struct buf *out);
 [[nodiscard]] int chat_list_outgoing_hooks(struct chat *chat, struct buf *out);
+/* The same for the global hooks. */
+[[nodiscard]] int chat_list_global_hooks(struct chat *chat, struct buf *out);
+/* Finds the period of a message. The current one ends at the last sequence of `channel`. */
+[[nodiscard]] int chat_find_period(struct chat *chat, const struct channel_info *channel,
+                                   uint64_t sequence, struct period *out);
 
 #endif

@@ -1,7 +1,8 @@
-/* The command of webhooks, whose operations are in hook.h. */
+/* The commands of webhooks, whose operations are in hook.h and global_hook.h. */
 #include "base/hex.h"
 #include "chat/command_fields.h"
 #include "chat/hooks/apply_hooks.h"
+#include "chat/hooks/global_hook.h"
 #include "chat/messages/apply_send.h"
 
 static enum command_fault check(const struct command *command, uint32_t payload_bytes_max)
@@ -45,6 +46,37 @@ static void describe(const struct command *command, struct buf *out)
     }
 }
 
+static struct command_footprint global_footprint(const struct command *command)
+{
+    struct global_hook_change change;
+    uint8_t id[HOOK_ID_BYTES];
+    if (global_hook_change_decode(command->value, &change, id) != 0 ||
+        change.operation == GLOBAL_HOOK_CREATE || change.operation == GLOBAL_HOOK_ADOPT) {
+        return command_footprint_of(FOOTPRINT_GROWS, 4);
+    }
+    size_t rows = 4;
+    for (struct global_report report; global_reports_next(&change.positions, &report);) {
+        rows++;
+    }
+    return command_footprint_of(FOOTPRINT_URGENT, rows);
+}
+
+static void describe_global(const struct command *command, struct buf *out)
+{
+    static const char *const names[] = {[GLOBAL_HOOK_CREATE] = "create",
+                                        [GLOBAL_HOOK_DELETE] = "delete",
+                                        [GLOBAL_HOOK_ADOPT] = "adopt",
+                                        [GLOBAL_HOOK_PROGRESS] = "progress",
+                                        [GLOBAL_HOOK_SWEEP] = "sweep"};
+    struct global_hook_change change;
+    uint8_t id[HOOK_ID_BYTES];
+    if (global_hook_change_decode(command->value, &change, id) == 0) {
+        buf_printf(out, " operation=%s hook_id=", names[change.operation]);
+        command_describe_text(change.hook_id, out);
+        buf_printf(out, " positions_bytes=%zu", change.positions.size);
+    }
+}
+
 const struct command_type hooks_commands[] = {
     {
         .number = COMMAND_HOOK,
@@ -59,6 +91,16 @@ const struct command_type hooks_commands[] = {
         .footprint = footprint,
         .describe = describe,
         .may_post = true,
+    },
+    {
+        .number = COMMAND_GLOBAL_HOOK,
+        .name = "global_hook",
+        .format = COMMAND_END_USERS_FORMAT,
+        .fields = {COMMAND_FIELD(value, COMMAND_PAYLOAD_BYTES_MAX)},
+        .check = command_check_in_apply,
+        .apply = apply_global_hook,
+        .footprint = global_footprint,
+        .describe = describe_global,
     },
     {0},
 };

@@ -9,6 +9,7 @@
 #include "chat/groups/apply_group_members.h"
 #include "chat/guests/apply_guests.h"
 #include "chat/hooks/apply_hooks.h"
+#include "chat/hooks/apply_periods.h"
 #include "chat/make_private/move.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
@@ -171,6 +172,7 @@ static void hand_over(const struct place *place, struct record_access *records,
         heir.size > 0 && records_get_member(records, place->life, heir.data, &member) &&
         records_may_own(records, member.subject)) {
         conversation.owner = heir;
+        records_end_period(records, place->life, bytes_of_text(place->info.id));
         RECORDS_PUT(records, &conversation, conversation_record, place->life);
         records_note_new_owner(records, place->life);
     }

@@ -55,8 +55,30 @@ static enum node_outcome check(const struct leader_check *leader, const struct c
                : outcome;
 }
 
+static enum node_outcome check_global(const struct leader_check *leader,
+                                      const struct command *command)
+{
+    struct global_hook_change change;
+    struct hook hook;
+    uint8_t id[HOOK_ID_BYTES];
+    if (global_hook_change_decode(command->value, &change, id) != 0) {
+        return NODE_FORBIDDEN;
+    }
+    bool is_allowed = false;
+    if (change.operation == GLOBAL_HOOK_DELETE) {
+        is_allowed = leader_check_has_rights(leader, AUTH_USERS) ||
+                     leader_check_is_caller(leader, change.former_creator);
+    } else if (change.operation == GLOBAL_HOOK_CREATE || change.operation == GLOBAL_HOOK_ADOPT) {
+        is_allowed = leader_check_has_rights(leader, AUTH_PRIVATE_ACCESS) &&
+                     RECORD_DECODE(hook_record, change.hook, &hook) == 0 &&
+                     leader_check_is_caller(leader, hook.creator);
+    }
+    return is_allowed ? NODE_OK : NODE_FORBIDDEN;
+}
+
 const struct command_rule hooks_rules[] = {
     {COMMAND_HOOK, .check = check},
+    {COMMAND_GLOBAL_HOOK, .check = check_global},
     {0},
 };
 
@@ -64,7 +86,8 @@ const struct refusal_row hooks_refusals[] = {
     {COMMAND_HOOK_NOT_FOUND, DISPATCH_NOT_FOUND, "HOOK_NOT_FOUND", "no such hook"},
     {COMMAND_TOO_MANY_HOOKS, DISPATCH_RESOURCE_EXHAUSTED, "TOO_MANY_HOOKS",
      "a channel has at most 1000 hooks, and a cluster 100000, of "
-     "which 2000 may be outgoing; webhooks.max_outgoing_per_user and "
+     "which 2000 may be outgoing and 16 for all conversations; "
+     "webhooks.max_outgoing_per_user and "
      "max_incoming_per_user limit each person: delete some"},
     {COMMAND_HOOK_NOT_PAUSED, DISPATCH_FAILED_PRECONDITION, "HOOK_NOT_PAUSED",
      "only a paused hook can be adopted, and this one works"},

@@ -29,6 +29,18 @@ static bool is_admin(struct work *work)
     return access_is_granted(work->dispatch, &work->call->caller, AUTH_USERS, (struct bytes){0});
 }
 
+static bool has_access(struct work *work)
+{
+    return access_is_granted(work->dispatch, &work->call->caller, AUTH_PRIVATE_ACCESS,
+                             (struct bytes){});
+}
+
+static bool is_creator(const struct work *work, const struct hook *hook)
+{
+    const struct principal *caller = work->call->caller.principal;
+    return caller != NULL && bytes_equal(hook->creator, bytes_of_text(caller->subject));
+}
+
 static void forbid(struct work *work, const char *target, const char *text)
 {
     struct dispatch_call *call = work->call;
@@ -73,10 +85,10 @@ static bool may_add(struct work *work, const struct channel_info *channel, uint6
 
 /* ---- CreateIncomingHook, CreateOutgoingHook ---- */
 
-static bool prepare_creation(struct work *work, const char *channel_id, const char *name,
+/* `fault` is what is wrong with the request's other fields, or NULL. */
+static bool prepare_creation(struct work *work, const char *fault, const char *name,
                              void (*start)(struct work *work))
 {
-    const char *fault = dispatch_channel_id_fault(channel_id);
     if (fault == NULL && !hook_is_name(bytes_of_text(name))) {
         fault = "name is required: 1 to 64 bytes, without control characters";
     }
@@ -102,14 +114,15 @@ static enum share_kind share_kind_of(const struct hook *hook)
     return hook->kind == HOOK_INCOMING ? SHARE_INCOMING_HOOKS : SHARE_OUTGOING_HOOKS;
 }
 
-/* Submits a creation or an adoption, with the caller as the hook's creator. */
+/* Submits a creation or an adoption, with the caller as the hook's creator. `channel` is NULL for a
+ * global hook. */
 static void submit_as_creator(struct work *work, struct hook_change change,
                               const struct channel_info *channel, struct hook hook)
 {
     const struct principal *caller = work->call->caller.principal;
     const struct bytes former_creator = hook.creator;
     SCOPED(buf) roles = {}, data = {};
-    if (!may_add(work, channel, hook.kind)) {
+    if (channel != NULL && !may_add(work, channel, hook.kind)) {
         return;
     }
     if (caller != NULL) {
@@ -123,9 +136,19 @@ static void submit_as_creator(struct work *work, struct hook_change change,
     RECORD_ENCODE(hook_record, &hook, &data);
     work->command.failed |= buf_failed(&roles) || buf_failed(&data);
     change.data = buf_bytes(&data);
-    hook_call_submit(work, &change, channel,
-                     &(struct command){.payload = former_creator,
-                                       .share = shares_limit(work, share_kind_of(&hook))});
+    const uint64_t share = shares_limit(work, share_kind_of(&hook));
+    if (channel != NULL) {
+        hook_call_submit(work, &change, channel,
+                         &(struct command){.payload = former_creator, .share = share});
+        return;
+    }
+    const bool is_new = change.operation == HOOK_CREATE;
+    hook_call_submit_global(
+        work, change.id.data,
+        (struct global_hook_change){.operation = is_new ? GLOBAL_HOOK_CREATE : GLOBAL_HOOK_ADOPT,
+                                    .hook = change.data,
+                                    .former_creator = former_creator,
+                                    .share = share});
 }
 
 /* The digest is the hash of an incoming hook's secret, and serves an outgoing one as its key. */
@@ -181,7 +204,7 @@ static void incoming_start(struct work *work)
 static bool incoming_prepare(struct work *work)
 {
     const Raftogram__V1__CreateIncomingHookRequest *request = (const void *)work->call->request;
-    return prepare_creation(work, request->channel_id, request->name, incoming_start);
+    return prepare_creation(work, dispatch_channel_id_fault(request->channel_id), request->name, incoming_start);
 }
 
 static void incoming_applied(struct work *work)
@@ -209,11 +232,12 @@ static void outgoing_submit(struct work *work)
     struct channel_info channel;
     char origin[OUTBOUND_ORIGIN_BYTES_MAX];
     bool is_slack = request->format == RAFTOGRAM__V1__HOOK_FORMAT__SLACK;
-    if (!find_channel_for_creation(work, request->channel_id, HOOK_JSON, &channel) ||
+    const bool is_global = request->all_conversations;
+    if ((!is_global && !find_channel_for_creation(work, request->channel_id, HOOK_JSON, &channel)) ||
         !check_url(work, request->url, origin)) {
         return;
     }
-    submit_creation(work, &channel,
+    submit_creation(work, is_global ? NULL : &channel,
                     (struct hook){.kind = is_slack ? HOOK_SLACK : HOOK_JSON,
                                   .name = bytes_of_text(request->name),
                                   .url = bytes_of_text(request->url),
@@ -231,7 +255,18 @@ static bool outgoing_prepare(struct work *work)
     if ((unsigned)request->format > RAFTOGRAM__V1__HOOK_FORMAT__SLACK) {
         return work_refuse_field(work, "INVALID_FIELD", "format must be JSON or SLACK");
     }
-    return prepare_creation(work, request->channel_id, request->name, outgoing_start);
+    const char *fault = NULL;
+    if (!request->all_conversations) {
+        fault = dispatch_channel_id_fault(request->channel_id);
+    } else if (request->channel_id[0] != '\0') {
+        fault = "channel_id must be empty with all_conversations";
+    } else if (request->format != RAFTOGRAM__V1__HOOK_FORMAT__JSON) {
+        fault = "format must be JSON with all_conversations";
+    } else if (work->call->caller.principal == NULL) {
+        fault = "all_conversations needs logins, and auth.mode is off";
+    }
+    work->further_right = request->all_conversations ? AUTH_PRIVATE_ACCESS : 0;
+    return prepare_creation(work, fault, request->name, outgoing_start);
 }
 
 static void outgoing_applied(struct work *work)
@@ -298,6 +333,19 @@ static void named_applied(struct work *work)
     }
 }
 
+static void delete_global(struct work *work, const uint8_t *id, const struct hook *hook)
+{
+    const Raftogram__V1__DeleteHookRequest *request = (const void *)work->call->request;
+    if (is_creator(work, hook) || is_admin(work) || work->call->caller.principal == NULL) {
+        hook_call_submit_global(work, id,
+                                (struct global_hook_change){.operation = GLOBAL_HOOK_DELETE,
+                                                            .former_creator = hook->creator});
+    } else if (!hook_call_look_again(work, ERR_ACCESS)) {
+        forbid(work, request->hook_id,
+               "only its creator and holders of users may delete a hook for all conversations");
+    }
+}
+
 static void delete_start(struct work *work)
 {
     const Raftogram__V1__DeleteHookRequest *request = (const void *)work->call->request;
@@ -307,6 +355,10 @@ static void delete_start(struct work *work)
     struct channel_info channel;
     bool is_of_manager = false;
     int rc = find_named(work, request->hook_id, id, &memory, &hook);
+    if (rc == 0 && hook_is_global(&hook)) {
+        delete_global(work, id, &hook);
+        return;
+    }
     if (rc == 0) {
         rc = find_hook_channel(work, &hook, CHANNEL_MANAGE_HOOKS, &channel);
         if (rc == 0) {
@@ -369,13 +421,21 @@ static void adopt_submit(struct work *work)
     struct channel_info as_creator;
     struct principal *creator = NULL;
     int rc = find_named(work, request->hook_id, id, &memory, &hook);
-    if (rc == 0) {
+    const bool is_global = rc == 0 && hook_is_global(&hook);
+    if (is_global && !has_access(work)) {
+        if (!hook_call_look_again(work, ERR_ACCESS)) {
+            forbid(work, request->hook_id,
+                   "adopting a hook for all conversations needs conversations: [access]");
+        }
+        return;
+    }
+    if (rc == 0 && !is_global) {
         rc = find_hook_channel(work, &hook, hook_action_of(hook.kind), &channel);
     }
     int state = rc == 0 ? hook_check(work->dispatch, &hook, &as_creator, &creator) : rc;
     principal_drop(creator);
     if (rc == 0 && state == ERR_ACCESS) {
-        submit_adoption(work, id, &channel, hook);
+        submit_adoption(work, id, is_global ? NULL : &channel, hook);
     } else if (state != 0) {
         refuse_named(work, state, request->hook_id);
     } else if (!hook_call_look_again(work, ERR_ACCESS)) {
@@ -443,7 +503,7 @@ static int add_hook(struct work *work, const Raftogram__V1__ListHooksRequest *re
         return ERR_NOT_FOUND;
     }
     struct channel_info channel;
-    const int reach = request->channel_id[0] != '\0'
+    const int reach = request->channel_id[0] != '\0' || hook_is_global(&hook)
                           ? 0
                           : channel_access_find(dispatch, &work->call->caller, hook.channel_id,
                                                 CHANNEL_MANAGE_HOOKS, &channel);
@@ -470,6 +530,10 @@ static int add_hook(struct work *work, const Raftogram__V1__ListHooksRequest *re
     row->is_incoming = hook.kind == HOOK_INCOMING;
     row->format = hook.kind == HOOK_SLACK ? RAFTOGRAM__V1__HOOK_FORMAT__SLACK
                                           : RAFTOGRAM__V1__HOOK_FORMAT__JSON;
+    if (hook_is_global(&hook)) {
+        row->scope_case = RAFTOGRAM__V1__HOOK__SCOPE_ALL_CONVERSATIONS;
+        row->all_conversations = true;
+    }
     const bool is_outsider = reach != 0 && conversation_is_marked(hook.channel_id);
     if (!is_outsider && reach != ERR_NOT_FOUND) {
         row->channel_id = arena_text(arena, conversation_plain_id(hook.channel_id));
@@ -511,6 +575,17 @@ static void list_by_channel(struct work *work, const struct hook_query *query)
         rc = chat_list_hooks(work->dispatch->chat, &channel, &ids);
     }
     respond_with_page(work, query, rc, buf_bytes(&ids));
+}
+
+static void list_global(struct work *work, struct hook_query query)
+{
+    const struct principal *caller = work->call->caller.principal;
+    SCOPED(buf) ids = {};
+    if (caller != NULL && !is_admin(work)) {
+        query.request.creator_id = unconst(caller->subject);
+    }
+    const int rc = chat_list_global_hooks(work->dispatch->chat, &ids);
+    respond_with_page(work, &query, rc, buf_bytes(&ids));
 }
 
 /* A search for one creator's hooks, between its slices. Without a recount it visits all hooks. */
@@ -596,6 +671,10 @@ static bool list_prepare(struct work *work)
     const struct principal *caller = work->call->caller.principal;
     const char *fault = dispatch_channel_id_fault(request->channel_id);
     work->request.kind = NODE_REQUEST_READ;
+    if (request->all_conversations) {
+        fault = request->channel_id[0] != '\0' ? "channel_id must be empty with all_conversations"
+                                               : NULL;
+    }
     if (request->channel_id[0] == '\0' && request->creator_id[0] != '\0') {
         work->is_privileged = caller != NULL && strcmp(request->creator_id, caller->subject) != 0;
         work->further_right = work->is_privileged ? AUTH_USERS : 0;
@@ -613,11 +692,43 @@ static void list_read(struct work *work)
 {
     const Raftogram__V1__ListHooksRequest *request = (const void *)work->call->request;
     const struct hook_query query = {*request, list_respond};
-    if (request->channel_id[0] == '\0') {
+    if (request->all_conversations) {
+        list_global(work, query);
+    } else if (request->channel_id[0] == '\0') {
         list_by_creator(work, &query);
     } else {
         list_by_channel(work, &query);
     }
+}
+
+/* ---- admin events, which only global hooks have ---- */
+
+static bool is_event_of(enum global_hook_operation operation, const struct command *command,
+                        struct admin_event *out)
+{
+    struct global_hook_change change;
+    uint8_t id[HOOK_ID_BYTES];
+    if (command->kind != COMMAND_GLOBAL_HOOK ||
+        global_hook_change_decode(command->value, &change, id) != 0) {
+        return false;
+    }
+    out->target = change.hook_id;
+    return change.operation == operation;
+}
+
+static bool creation_event(const struct command *command, struct admin_event *out)
+{
+    return is_event_of(GLOBAL_HOOK_CREATE, command, out);
+}
+
+static bool deletion_event(const struct command *command, struct admin_event *out)
+{
+    return is_event_of(GLOBAL_HOOK_DELETE, command, out);
+}
+
+static bool adoption_event(const struct command *command, struct admin_event *out)
+{
+    return is_event_of(GLOBAL_HOOK_ADOPT, command, out);
 }
 
 const struct method_row hook_methods[] = {
@@ -625,15 +736,15 @@ const struct method_row hook_methods[] = {
            METHOD_WRITES | METHOD_AUDITED, incoming_prepare, incoming_applied,
            .action = CHANNEL_POST_BY_HOOK, .activity = "Changing a webhook"),
     METHOD(CREATE_OUTGOING_HOOK, "CreateOutgoingHook", AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_AUDITED, outgoing_prepare, outgoing_applied,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_CHANNEL_OPTIONAL, outgoing_prepare, outgoing_applied, .event = creation_event,
            .action = CHANNEL_READ_BY_HOOK, .activity = "Changing a webhook"),
     METHOD(LIST_HOOKS, "ListHooks", AUTH_MANAGE | AUTH_CREATE, METHOD_CHANNEL_OPTIONAL,
            list_prepare, work_finish_with_outcome, list_read, .action = CHANNEL_MANAGE_HOOKS),
     METHOD(DELETE_HOOK, "DeleteHook", AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_LISTS | METHOD_AUDITED | METHOD_NO_ALLOWANCE, delete_prepare,
-           named_applied, .action = CHANNEL_DELETE_HOOK, .activity = "Changing a webhook"),
+           named_applied, .event = deletion_event, .action = CHANNEL_DELETE_HOOK, .activity = "Changing a webhook"),
     METHOD(ADOPT_HOOK, "AdoptHook", AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_LISTS | METHOD_AUDITED, adopt_prepare, named_applied,
+           METHOD_WRITES | METHOD_LISTS | METHOD_AUDITED, adopt_prepare, named_applied, .event = adoption_event,
            .action = CHANNEL_MANAGE_HOOKS, .activity = "Changing a webhook"),
     {0},
 };

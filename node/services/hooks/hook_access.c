@@ -21,9 +21,25 @@ static int find_creator(struct dispatch *dispatch, const struct hook *hook, stru
     return result == AUTH_NO_MEMORY ? ERR_NOMEM : ERR_ACCESS;
 }
 
+static int check_global(struct dispatch *dispatch, const struct hook *hook,
+                        struct principal **creator)
+{
+    struct dispatch_caller caller = {};
+    const int rc = find_creator(dispatch, hook, &caller.principal);
+    if (rc == 0 && access_is_granted(dispatch, &caller, AUTH_PRIVATE_ACCESS, (struct bytes){})) {
+        *creator = caller.principal;
+        return 0;
+    }
+    principal_drop(caller.principal);
+    return rc != 0 ? rc : ERR_ACCESS;
+}
+
 int hook_check(struct dispatch *dispatch, const struct hook *hook, struct channel_info *channel,
                struct principal **creator)
 {
+    if (hook_is_global(hook)) {
+        return check_global(dispatch, hook, creator);
+    }
     struct principal *principal = NULL;
     int rc = chat_find_kept_channel(dispatch->chat, hook->channel_id, channel);
     if (rc != 0 || channel_info_life(channel) != hook->life) {

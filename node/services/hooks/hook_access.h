@@ -13,7 +13,8 @@ static inline enum channel_action hook_action_of(uint64_t kind)
 }
 
 /* Checks that the hook may act, and finds its channel as its creator sees it. The caller releases
- * `*creator` with principal_drop(); it is NULL with auth.mode off.
+ * `*creator` with principal_drop(); it is NULL with auth.mode off. A global hook has no channel,
+ * and needs `access`.
  * Errors: ERR_NOT_FOUND (the channel is gone), ERR_ACCESS (the hook is paused), store errors. */
 [[nodiscard]] int hook_check(struct dispatch *dispatch, const struct hook *hook,
                              struct channel_info *channel, struct principal **creator);

@@ -2,6 +2,7 @@
 #include "services/hooks/hook_calls.h"
 
 #include "base/errors.h"
+#include "base/hex.h"
 #include "dispatch/access/sender_claims.h"
 
 static void start_again(struct work *work)
@@ -41,6 +42,19 @@ void hook_call_submit(struct work *work, const struct hook_change *change,
     sender_claims_write_found(work, channel, command);
     command_encode(command, &work->command);
     work->command.failed |= buf_failed(&value);
+    if (work_prepare_encoded(work)) {
+        work_submit(work);
+    }
+}
+
+void hook_call_submit_global(struct work *work, const uint8_t id[HOOK_ID_BYTES],
+                             struct global_hook_change change)
+{
+    char text[2 * HOOK_ID_BYTES + 1];
+    hex_write(id, HOOK_ID_BYTES, text);
+    change.hook_id = bytes_of_text(text);
+    global_hook_append_command(&change, (struct command){}, &work->command);
+    work->is_privileged = true;
     if (work_prepare_encoded(work)) {
         work_submit(work);
     }

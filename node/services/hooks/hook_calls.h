@@ -14,5 +14,8 @@
  * mentions with one entry (chat/attention/mention_list.h). */
 void hook_call_submit(struct work *work, const struct hook_change *change,
                       const struct channel_info *channel, struct command *command);
+/* The same for a global hook, which needs no channel. Sets the change's hook_id. */
+void hook_call_submit_global(struct work *work, const uint8_t id[HOOK_ID_BYTES],
+                             struct global_hook_change change);
 
 #endif

@@ -4,24 +4,16 @@
 
 #include "base/errors.h"
 #include "base/fair_queue.h"
-#include "base/hex.h"
-#include "base/log.h"
-#include "base/log_limit.h"
 #include "base/table_hash.h"
-#include "chat/files/file.h"
 #include "chat/ordered.h"
 #include "dispatch/handler.h"
-#include "fetch/poster.h"
+#include "services/hooks/global_deliveries.h"
 #include "services/hooks/hook_access.h"
-#include "services/hooks/hook_progress.h"
-#include "services/hooks/hook_request.h"
+#include "services/hooks/hook_outlet.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define RESPONSE_TIMEOUT_MS 10000
-#define RESPONSE_BYTES_MAX (64u << 10)
-#define RECHECK_NS NS_PER_S /* of a paused hook, and of a list that could not be read */
 #define BATCH_MAX 32        /* woken hooks that are taken from the hub at a time */
 /* Hooks whose last attempt failed share half of the requests and half of the memory, so that dead
  * receivers leave room for the others. */
@@ -46,13 +38,8 @@ struct delivery {
     uint8_t time_key[sizeof(uint64_t) + HOOK_ID_BYTES];
     struct list link; /* of a queue */
     struct hub_subscription subscription;
-    uint8_t id[HOOK_ID_BYTES];
-    struct buf record; /* the memory of `hook` */
-    struct hook hook;
+    struct hook_copy copy;
     uint32_t owner; /* a hash of its creator; 0: it has none */
-    struct buf url;
-    struct fetch_origin origin;
-    uint64_t seen_index; /* the hook existed when this was applied */
     struct hook_progress progress;
     struct post *post;  /* NULL: no request */
     size_t large_bytes; /* of the request in flight, or of one that waits for memory; 0: small */
@@ -62,13 +49,11 @@ struct delivery {
 };
 
 struct deliveries {
-    struct deliveries_options options;
-    struct chat *chat;
-    struct poster *poster;
-    struct outbound_targets *targets;
-    char cluster_id[CLUSTER_ID_HEX_BYTES + 1];
+    struct hook_outlet outlet;
+    struct global_deliveries globals;
     struct hub_listener listener;
     struct hub_subscription changes; /* of the set of hooks */
+    struct hub_subscription traffic;
     uint64_t reconcile_ns;           /* UINT64_MAX: the deliveries match that set */
     struct ordered all;
     struct ordered timers;
@@ -79,7 +64,6 @@ struct deliveries {
     size_t requests_max;
     size_t large_bytes;
     bool has_news;
-    struct log_limit log_limit;
 };
 
 #define DELIVERY_OF(node, member) CONTAINER_OF(node, struct delivery, member)
@@ -112,8 +96,8 @@ static struct share *share_of(const struct delivery *delivery, bool is_retry)
 static void start_timer(struct delivery *delivery, uint64_t wait_ns)
 {
     struct deliveries *deliveries = delivery->deliveries;
-    store_u64_be(delivery->time_key, clock_monotonic_ns(deliveries->options.clock) + wait_ns);
-    memcpy(delivery->time_key + sizeof(uint64_t), delivery->id, HOOK_ID_BYTES);
+    store_u64_be(delivery->time_key, clock_monotonic_ns(deliveries->outlet.options.clock) + wait_ns);
+    memcpy(delivery->time_key + sizeof(uint64_t), delivery->copy.id, HOOK_ID_BYTES);
     delivery->by_time.key = (struct bytes){delivery->time_key, sizeof(delivery->time_key)};
     ordered_insert(&deliveries->timers, &delivery->by_time);
 }
@@ -137,45 +121,16 @@ static void go_on(struct delivery *delivery)
 
 /* ---- the end of an attempt ---- */
 
-static void log_trouble(struct delivery *delivery, const char *event, const char *message,
-                        const char *reason)
-{
-    struct deliveries *deliveries = delivery->deliveries;
-    uint64_t suppressed;
-    if (log_limit_passes(&deliveries->log_limit, clock_monotonic_ns(deliveries->options.clock),
-                         reason, &suppressed)) {
-        char id[2 * HOOK_ID_BYTES + 1];
-        hex_write(delivery->id, HOOK_ID_BYTES, id);
-        log_warn("hooks", message, LOG_STR("event", event), LOG_STR("hook_id", id),
-                 LOG_STR("origin", delivery->origin.text), LOG_STR("reason", reason),
-                 LOG_U64("suppressed", suppressed));
-    }
-}
-
 static void conclude(struct delivery *delivery, enum hook_verdict verdict)
 {
-    struct delivery_counts *counts = delivery->deliveries->options.counts;
-    const struct hook_progress *progress = &delivery->progress;
-    atomic_fetch_add(verdict == HOOK_DELIVERED ? &counts->deliveries : &counts->failures, 1);
-    delivery->deliveries->has_news = true;
-    switch (verdict) {
-    case HOOK_DELIVERED:
+    struct deliveries *deliveries = delivery->deliveries;
+    hook_outlet_count(&deliveries->outlet, &delivery->copy, delivery->copy.hook.channel_id,
+                      &delivery->progress, verdict);
+    deliveries->has_news = true;
+    if (verdict == HOOK_RETRY) {
+        start_timer(delivery, delivery->progress.wait_ns);
+    } else if (verdict != HOOK_ENDED) {
         go_on(delivery);
-        break;
-    case HOOK_RETRY:
-        log_trouble(delivery, "hook_failed", "a delivery failed and will be retried",
-                    progress->failure);
-        start_timer(delivery, progress->wait_ns);
-        break;
-    case HOOK_SKIPPED:
-        atomic_fetch_add(&counts->skipped, 1);
-        log_trouble(delivery, "hook_skipped", "a hook skips a message", progress->loss);
-        go_on(delivery);
-        break;
-    case HOOK_ENDED:
-        log_trouble(delivery, "hook_ended", "a hook is removed",
-                    "the receiver responded with HTTP 410");
-        break;
     }
 }
 
@@ -206,15 +161,7 @@ static void take_response(void *context, const struct fetch_response *response)
 {
     struct delivery *delivery = context;
     release_request(delivery);
-    if (response->rc == 0) {
-        conclude(delivery, hook_progress_respond(&delivery->progress, response->status,
-                                                 response->retry_after_s));
-    } else {
-        fail(delivery,
-             response->rc == ERR_ACCESS
-                 ? "the certificate is not trusted (for a private CA, set webhooks.ca_file)"
-                 : response->error);
-    }
+    conclude(delivery, hook_outlet_judge(&delivery->progress, response));
 }
 
 /* ---- an attempt ---- */
@@ -248,26 +195,15 @@ static bool await_capacity(struct delivery *delivery)
     return true;
 }
 
-static int start_request(struct delivery *delivery, const struct hook_request *made)
+static int start_request(struct delivery *delivery, const struct fetch_request *request)
 {
     struct deliveries *deliveries = delivery->deliveries;
-    const struct fetch_request request = {
-        .url = buf_text(&delivery->url),
-        /* An empty Expect keeps libcurl from waiting for 100 Continue. */
-        .headers = {"Content-Type: application/json", "Expect:", made->id_header,
-                    made->timestamp_header, made->signature_header},
-        .body = made->body,
-        .ca =
-            delivery->origin.is_tls ? outbound_targets_ca(deliveries->targets) : (struct bytes){0},
-        .response_bytes_max = RESPONSE_BYTES_MAX,
-        .timeout_ms = RESPONSE_TIMEOUT_MS,
-    };
-    size_t size = request.body.size + request.ca.size;
+    size_t size = request->body.size + request->ca.size;
     delivery->large_bytes = size > SMALL_REQUEST_BYTES ? size : 0;
     if (await_capacity(delivery)) {
         return 0;
     }
-    int rc = poster_start(deliveries->poster, &request, take_response, delivery, &delivery->post);
+    int rc = poster_start(deliveries->outlet.poster, request, take_response, delivery, &delivery->post);
     if (rc == 0) {
         delivery->is_retry = is_failing(delivery);
         deliveries->requests[delivery->is_retry]++;
@@ -283,29 +219,22 @@ static int deliver(struct delivery *delivery, const struct channel_info *channel
                    const struct message_page *page)
 {
     struct deliveries *deliveries = delivery->deliveries;
-    if (!hook_request_is_wanted(delivery->hook.kind, page->messages[0])) {
+    if (!hook_request_is_wanted(delivery->copy.hook.kind, page->messages[0])) {
         hook_progress_pass(&delivery->progress, page->last_sequence);
         go_on(delivery);
         return 0;
     }
-    if (!outbound_targets_have(deliveries->targets, &delivery->origin.address)) {
-        fail(delivery, "HOST_NOT_ALLOWED: the host is not in the leader's webhooks.allowed_hosts");
-        return 0;
-    }
-    const struct hook_attempt input = {
-        .hook_id = delivery->id,
-        .hook = &delivery->hook,
-        .cluster_id = deliveries->cluster_id,
-        .channel_id = channel_plain_id(channel),
-        .page = page,
-        .now_ms = clock_wall_ms(deliveries->options.clock),
-    };
-    struct hook_request request = {0};
-    int rc = hook_request_make(&input, &request);
-    if (rc == 0) {
+    struct hook_request memory = {};
+    struct fetch_request request;
+    const char *failure = hook_outlet_make_request(&deliveries->outlet, &delivery->copy, channel,
+                                                   page, &memory, &request);
+    int rc = 0;
+    if (failure != NULL) {
+        fail(delivery, failure);
+    } else {
         rc = start_request(delivery, &request);
     }
-    buf_finish(&request.signed_content);
+    buf_finish(&memory.signed_content);
     return rc;
 }
 
@@ -316,47 +245,30 @@ static bool pass_unreadable(struct delivery *delivery, const struct channel_info
     if (progress->sequence + 1 < channel->floor) {
         hook_progress_pass(progress, channel->floor - 1);
     } else if (progress->sequence + 1 < channel->first_sequence) {
-        atomic_fetch_add(&delivery->deliveries->options.counts->trimmed,
-                         channel->first_sequence - 1 - progress->sequence);
-        hook_progress_trim(progress, channel->first_sequence - 1);
-        log_trouble(delivery, "hook_trimmed", "trimming has overtaken a hook", progress->loss);
+        hook_outlet_pass_trimmed(&delivery->deliveries->outlet, &delivery->copy,
+                                 delivery->copy.hook.channel_id, progress, channel->first_sequence - 1);
     } else {
         return false;
     }
     return true;
 }
 
-/* An adoption changes the creator and the URL. No request may be in flight. */
+/* An adoption changes the owner, so no request may be in flight. */
 static int read_hook(struct delivery *delivery)
 {
-    struct buf record = {0};
-    int rc = chat_find_hook(delivery->deliveries->chat, delivery->id, &record, &delivery->hook);
-    if (rc != 0) {
-        buf_finish(&record);
-        return rc;
-    }
-    buf_finish(&delivery->record);
-    delivery->record = record;
-    const struct bytes creator = delivery->hook.creator;
+    const int rc = hook_copy_refresh(&delivery->copy, delivery->deliveries->outlet.chat);
+    const struct bytes creator = delivery->copy.hook.creator;
     delivery->owner = creator.size > 0 ? table_hash(creator.data, creator.size) : 0;
-    buf_reset(&delivery->url);
-    buf_append(&delivery->url, delivery->hook.url.data, delivery->hook.url.size);
-    return fetch_find_origin(buf_text(&delivery->url), &delivery->origin) != NULL ? ERR_INVALID : 0;
+    return rc;
 }
 
 /* As hook_check(); ERR_NOT_FOUND also for a hook that was deleted. */
 static int check(struct delivery *delivery, struct channel_info *channel)
 {
-    struct chat *chat = delivery->deliveries->chat;
-    int rc = 0;
-    if (chat_hooks_index(chat) > delivery->seen_index) {
-        uint64_t applied = chat_applied(chat);
-        rc = read_hook(delivery);
-        delivery->seen_index = rc == 0 ? applied : 0;
-    }
+    int rc = read_hook(delivery);
     struct principal *creator = NULL;
     if (rc == 0) {
-        rc = hook_check(delivery->deliveries->options.dispatch, &delivery->hook, channel, &creator);
+        rc = hook_check(delivery->deliveries->outlet.options.dispatch, &delivery->copy.hook, channel, &creator);
     }
     principal_drop(creator);
     return rc;
@@ -365,10 +277,10 @@ static int check(struct delivery *delivery, struct channel_info *channel)
 /* On success the delivery has its next place. */
 static int try_next_message(struct delivery *delivery)
 {
-    struct chat *chat = delivery->deliveries->chat;
+    struct chat *chat = delivery->deliveries->outlet.chat;
     struct channel_info channel;
     /* The end is found before the check, so no message is newer than the permission to post it. */
-    int rc = chat_find_kept_channel(chat, delivery->hook.channel_id, &channel);
+    int rc = chat_find_kept_channel(chat, delivery->copy.hook.channel_id, &channel);
     if (rc != 0) {
         return rc;
     }
@@ -405,7 +317,7 @@ static void attempt(struct list *link)
     if (rc == ERR_TRIMMED) {
         enqueue(delivery);
     } else if (rc == ERR_ACCESS || rc == ERR_NOT_FOUND) {
-        start_timer(delivery, RECHECK_NS);
+        start_timer(delivery, HOOK_RECHECK_NS);
     } else if (rc != 0) {
         fail(delivery, error_text(rc));
     }
@@ -415,25 +327,24 @@ static void attempt(struct list *link)
 
 static void free_delivery(struct delivery *delivery)
 {
-    buf_finish(&delivery->record);
-    buf_finish(&delivery->url);
+    hook_copy_finish(&delivery->copy);
     free(delivery);
 }
 
 static int load_delivery(struct delivery *delivery)
 {
-    struct chat *chat = delivery->deliveries->chat;
+    struct chat *chat = delivery->deliveries->outlet.chat;
     SCOPED(buf) memory = {};
     struct hook_position position;
     struct channel_info channel;
-    int rc = chat_find_hook_position(chat, delivery->id, &memory, &position);
+    int rc = chat_find_hook_position(chat, delivery->copy.id, &memory, &position);
     if (rc != 0) {
         return rc;
     }
     hook_progress_init(&delivery->progress, &position);
     rc = read_hook(delivery);
     if (rc == 0) {
-        rc = chat_find_kept_channel(chat, delivery->hook.channel_id, &channel);
+        rc = chat_find_kept_channel(chat, delivery->copy.hook.channel_id, &channel);
     }
     if (rc != 0) {
         return rc;
@@ -446,13 +357,13 @@ static int add_delivery(struct deliveries *deliveries, const uint8_t *id)
 {
     struct delivery *delivery = NEW(*delivery);
     delivery->deliveries = deliveries;
-    memcpy(delivery->id, id, HOOK_ID_BYTES);
+    memcpy(delivery->copy.id, id, HOOK_ID_BYTES);
     int rc = load_delivery(delivery);
     if (rc != 0) {
         free_delivery(delivery);
         return rc;
     }
-    delivery->by_id.key = (struct bytes){delivery->id, HOOK_ID_BYTES};
+    delivery->by_id.key = (struct bytes){delivery->copy.id, HOOK_ID_BYTES};
     ordered_insert(&deliveries->all, &delivery->by_id);
     enqueue(delivery);
     return 0;
@@ -465,7 +376,7 @@ static struct ordered_node *remove_deliveries(struct ordered_node *node, const u
         struct delivery *delivery = DELIVERY_OF(node, by_id);
         node = ordered_next(node);
         if (delivery->post != NULL) {
-            poster_cancel(delivery->deliveries->poster, delivery->post);
+            poster_cancel(delivery->deliveries->outlet.poster, delivery->post);
             release_request(delivery);
         }
         if (delivery->by_time.key.size != 0) {
@@ -482,18 +393,19 @@ static struct ordered_node *remove_deliveries(struct ordered_node *node, const u
 /* Gives each hook a delivery, and removes the others. False: it has to be repeated. */
 static bool reconcile(struct deliveries *deliveries)
 {
-    SCOPED(buf) ids = {};
-    if (chat_list_outgoing_hooks(deliveries->chat, &ids) != 0) {
+    SCOPED(buf) ids = {}, global_ids = {};
+    if (chat_list_outgoing_hooks(deliveries->outlet.chat, &ids) != 0 ||
+        chat_list_global_hooks(deliveries->outlet.chat, &global_ids) != 0) {
         return false;
     }
-    bool is_complete = true;
+    bool is_complete = global_deliveries_reconcile(&deliveries->globals);
     struct ordered_node *node = ordered_first(&deliveries->all);
     for (size_t at = 0; at < ids.size; at += HOOK_ID_BYTES) {
         const uint8_t *id = (const uint8_t *)ids.data + at;
         node = remove_deliveries(node, id);
         if (node != NULL && memcmp(node->key.data, id, HOOK_ID_BYTES) == 0) {
             node = ordered_next(node);
-        } else {
+        } else if (!hook_list_has(buf_bytes(&global_ids), id)) {
             is_complete &= add_delivery(deliveries, id) == 0;
         }
     }
@@ -517,6 +429,9 @@ static void take_woken(struct deliveries *deliveries)
         if (link == &deliveries->changes.ready_link) {
             deliveries->reconcile_ns = 0;
             hub_wait(&deliveries->changes);
+        } else if (link == &deliveries->traffic.ready_link) {
+            global_deliveries_take_traffic(&deliveries->globals);
+            hub_wait(&deliveries->traffic);
         } else {
             enqueue(DELIVERY_OF(link, subscription.ready_link));
         }
@@ -547,10 +462,10 @@ static bool may_attempt(const struct deliveries *deliveries, bool is_retry)
 
 uint64_t deliveries_serve(struct deliveries *deliveries)
 {
-    uint64_t now_ns = clock_monotonic_ns(deliveries->options.clock);
+    uint64_t now_ns = clock_monotonic_ns(deliveries->outlet.options.clock);
     take_woken(deliveries);
     if (now_ns >= deliveries->reconcile_ns) {
-        deliveries->reconcile_ns = reconcile(deliveries) ? UINT64_MAX : now_ns + RECHECK_NS;
+        deliveries->reconcile_ns = reconcile(deliveries) ? UINT64_MAX : now_ns + HOOK_RECHECK_NS;
     }
     (void)take_due(deliveries, now_ns);
     /* Retries first, or busy hooks could take every free request for ever. */
@@ -560,7 +475,9 @@ uint64_t deliveries_serve(struct deliveries *deliveries)
             used_ns += outbound_run_next(&deliveries->queues[is_retry], attempt);
         }
     }
+    const uint64_t globals_ns = global_deliveries_serve(&deliveries->globals, now_ns);
     uint64_t due_ns = take_due(deliveries, now_ns);
+    due_ns = globals_ns < due_ns ? globals_ns : due_ns;
     if (may_attempt(deliveries, false) || may_attempt(deliveries, true)) {
         return now_ns;
     }
@@ -569,50 +486,40 @@ uint64_t deliveries_serve(struct deliveries *deliveries)
 
 void deliveries_wait(struct deliveries *deliveries, uint64_t timeout_ns)
 {
-    poster_run(deliveries->poster, timeout_ns);
+    poster_run(deliveries->outlet.poster, timeout_ns);
 }
 
 void deliveries_set_targets(struct deliveries *deliveries, struct outbound_targets *targets)
 {
-    if (targets != deliveries->targets) {
+    if (targets != deliveries->outlet.targets) {
         (void)take_due(deliveries, UINT64_MAX);
+        global_deliveries_retry_now(&deliveries->globals);
     }
-    outbound_targets_release(deliveries->targets);
-    deliveries->targets = targets;
+    outbound_targets_release(deliveries->outlet.targets);
+    deliveries->outlet.targets = targets;
 }
 
 bool deliveries_have_news(const struct deliveries *deliveries)
 {
-    return deliveries->has_news;
+    return deliveries->has_news || global_deliveries_have_news(&deliveries->globals);
 }
 
-void deliveries_report(struct deliveries *deliveries, struct buf *list)
+void deliveries_report(struct deliveries *deliveries, struct buf *list, struct buf *positions)
 {
-    uint64_t hooks = 0;
-    uint64_t failing = 0;
+    struct hook_gauges gauges = {.lag_max = hub_lag_max(&deliveries->listener)};
+    deliveries->has_news = gauges.lag_max > 0; /* it grows without waking anybody */
     for (struct ordered_node *node = ordered_first(&deliveries->all); node != NULL;
          node = ordered_next(node)) {
         struct delivery *delivery = DELIVERY_OF(node, by_id);
-        struct hook_progress *progress = &delivery->progress;
-        hooks++;
-        failing += is_failing(delivery) && !delivery->is_paused;
-        delivery->is_reported = progress->is_changed;
-        if (progress->is_changed) {
-            char error[HOOK_ERROR_BYTES_MAX + 1];
-            hook_progress_error(progress, error);
-            hook_reports_add(list,
-                             &(struct hook_report){delivery->id,
-                                                   progress->is_ended,
-                                                   {progress->sequence, bytes_of_text(error)}});
-            progress->is_changed = false;
-        }
+        gauges.hooks++;
+        gauges.failing += is_failing(delivery) && !delivery->is_paused;
+        delivery->is_reported = hook_progress_report(&delivery->progress, delivery->copy.id, list);
     }
-    struct delivery_counts *counts = deliveries->options.counts;
-    uint64_t lag_max = hub_lag_max(&deliveries->listener);
-    atomic_store(&counts->hooks, hooks);
-    atomic_store(&counts->failing, failing);
-    atomic_store(&counts->lag_max, lag_max);
-    deliveries->has_news = lag_max > 0; /* it grows without waking anybody */
+    global_deliveries_report(&deliveries->globals, list, positions, &gauges);
+    struct delivery_counts *counts = deliveries->outlet.options.counts;
+    atomic_store(&counts->hooks, gauges.hooks);
+    atomic_store(&counts->failing, gauges.failing);
+    atomic_store(&counts->lag_max, gauges.lag_max);
 }
 
 void deliveries_repeat_report(struct deliveries *deliveries)
@@ -622,12 +529,13 @@ void deliveries_repeat_report(struct deliveries *deliveries)
         struct delivery *delivery = DELIVERY_OF(node, by_id);
         delivery->progress.is_changed |= delivery->is_reported;
     }
+    global_deliveries_repeat_report(&deliveries->globals);
     deliveries->has_news = true;
 }
 
 static void ring(struct hub_listener *listener)
 {
-    mailbox_wake(CONTAINER_OF(listener, struct deliveries, listener)->options.bell);
+    mailbox_wake(CONTAINER_OF(listener, struct deliveries, listener)->outlet.options.bell);
 }
 
 int deliveries_create(const struct deliveries_options *options, struct deliveries **out)
@@ -636,9 +544,11 @@ int deliveries_create(const struct deliveries_options *options, struct deliverie
     if (deliveries == NULL) {
         return ERR_NOMEM;
     }
-    deliveries->options = *options;
-    deliveries->chat = options->dispatch->chat;
+    deliveries->outlet.options = *options;
+    deliveries->outlet.chat = options->dispatch->chat;
     deliveries->requests_max = outbound_connections_max(REQUESTS_MAX);
+    deliveries->globals.outlet = &deliveries->outlet;
+    deliveries->globals.requests_max = outbound_connections_max(GLOBAL_REQUESTS_MAX);
     fair_queue_init(&deliveries->queues[0]);
     fair_queue_init(&deliveries->queues[1]);
     list_init(&deliveries->without_memory);
@@ -646,20 +556,27 @@ int deliveries_create(const struct deliveries_options *options, struct deliverie
         list_init(&deliveries->shares[0][i].deferred);
         list_init(&deliveries->shares[1][i].deferred);
     }
-    dispatch_get_cluster_id(options->dispatch, deliveries->cluster_id);
-    hub_listener_init(chat_hub(deliveries->chat), &deliveries->listener, ring);
+    dispatch_get_cluster_id(options->dispatch, deliveries->outlet.cluster_id);
+    hub_listener_init(chat_hub(deliveries->outlet.chat), &deliveries->listener, ring);
     deliveries->listener.is_internal = true;
     int rc =
-        poster_create(mailbox_fd(options->bell), deliveries->requests_max, &deliveries->poster);
+        poster_create(mailbox_fd(options->bell), deliveries->requests_max + deliveries->globals.requests_max, &deliveries->outlet.poster);
     if (rc == 0) {
         rc = hub_add(&deliveries->listener, &deliveries->changes, HUB_HOOKS, 0);
     }
+    if (rc == 0) {
+        rc = hub_add(&deliveries->listener, &deliveries->traffic, HUB_TRAFFIC, 0);
+        if (rc != 0) {
+            hub_remove(&deliveries->changes);
+        }
+    }
     if (rc != 0) {
-        poster_destroy(deliveries->poster);
+        poster_destroy(deliveries->outlet.poster);
         free(deliveries);
         return rc;
     }
     hub_wait(&deliveries->changes);
+    hub_wait(&deliveries->traffic);
     *out = deliveries;
     return 0;
 }
@@ -669,13 +586,15 @@ void deliveries_destroy(struct deliveries *deliveries)
     if (deliveries == NULL) {
         return;
     }
-    struct delivery_counts *counts = deliveries->options.counts;
+    struct delivery_counts *counts = deliveries->outlet.options.counts;
     (void)remove_deliveries(ordered_first(&deliveries->all), NULL);
     fair_queue_finish(&deliveries->queues[0]);
     fair_queue_finish(&deliveries->queues[1]);
+    global_deliveries_finish(&deliveries->globals);
     hub_remove(&deliveries->changes);
-    poster_destroy(deliveries->poster);
-    outbound_targets_release(deliveries->targets);
+    hub_remove(&deliveries->traffic);
+    poster_destroy(deliveries->outlet.poster);
+    outbound_targets_release(deliveries->outlet.targets);
     atomic_store(&counts->hooks, 0);
     atomic_store(&counts->failing, 0);
     atomic_store(&counts->lag_max, 0);

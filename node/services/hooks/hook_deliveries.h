@@ -1,5 +1,6 @@
 /* The outgoing hooks during one term of this node as the leader. Each hook has a delivery, which
- * posts its messages one at a time. One thread, which may wait for the disk.
+ * posts its messages one at a time; global_deliveries.h has the global hooks. One thread, which may
+ * wait for the disk.
  *
  * A position is never ahead of what was delivered. So a new or a deposed leader may repeat
  * messages, but cannot reorder their first deliveries. */
@@ -48,8 +49,9 @@ void deliveries_wait(struct deliveries *deliveries, uint64_t timeout_ns);
 
 /* True if deliveries_report() may have something new. */
 bool deliveries_have_news(const struct deliveries *deliveries);
-/* Appends a report (chat/hooks/hook.h) for each hook that has changed, and updates the gauges. */
-void deliveries_report(struct deliveries *deliveries, struct buf *list);
+/* Appends a report (chat/hooks/hook.h) for each hook that has changed, and the positions of global
+ * hooks (global_hook.h). Updates the gauges. */
+void deliveries_report(struct deliveries *deliveries, struct buf *list, struct buf *positions);
 /* The last reports may not be in the log: the next ones repeat them. */
 void deliveries_repeat_report(struct deliveries *deliveries);
 

@@ -36,6 +36,19 @@ void hook_progress_error(const struct hook_progress *progress, char out[HOOK_ERR
              progress->failure);
 }
 
+bool hook_progress_report(struct hook_progress *progress, const uint8_t *id, struct buf *list)
+{
+    if (!progress->is_changed) {
+        return false;
+    }
+    char error[HOOK_ERROR_BYTES_MAX + 1];
+    hook_progress_error(progress, error);
+    const struct hook_position position = {progress->sequence, bytes_of_text(error)};
+    hook_reports_add(list, &(struct hook_report){id, progress->is_ended, position});
+    progress->is_changed = false;
+    return true;
+}
+
 void hook_progress_fail(struct hook_progress *progress, const char *reason)
 {
     uint64_t doubled_ns = progress->retry_ns == 0 ? HOOK_RETRY_FIRST_NS : 2 * progress->retry_ns;

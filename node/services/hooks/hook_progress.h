@@ -19,7 +19,7 @@ struct hook_progress {
     uint64_t wait_ns;    /* that, or longer if the receiver has asked for it */
     unsigned rejections; /* of the next message */
     bool is_ended;
-    bool is_changed;                          /* since the owner has last reset this */
+    bool is_changed;                          /* since the last report */
     char loss[HOOK_LOSS_BYTES_MAX + 1];       /* the last messages that were skipped; stays */
     char failure[HOOK_FAILURE_BYTES_MAX + 1]; /* of the last attempt */
 };
@@ -30,6 +30,8 @@ enum hook_verdict { HOOK_DELIVERED, HOOK_RETRY, HOOK_SKIPPED, HOOK_ENDED };
 void hook_progress_init(struct hook_progress *progress, const struct hook_position *position);
 /* Writes the hook's lastError. */
 void hook_progress_error(const struct hook_progress *progress, char out[HOOK_ERROR_BYTES_MAX + 1]);
+/* Appends a report (chat/hooks/hook.h) if it has changed since the last one, and returns that. */
+bool hook_progress_report(struct hook_progress *progress, const uint8_t *id, struct buf *list);
 
 /* Takes the HTTP status of an attempt at the next message, and its Retry-After or 0. */
 enum hook_verdict hook_progress_respond(struct hook_progress *progress, int status,

@@ -117,9 +117,13 @@ int hook_request_make(const struct hook_attempt *attempt, struct hook_request *o
     int64_t now_s = attempt->now_ms / 1000;
     char hook_id[2 * HOOK_ID_BYTES + 1];
     hex_write(attempt->hook_id, HOOK_ID_BYTES, hook_id);
+    char channel[sizeof("_ffffffffffffffff")] = "";
+    if (hook_is_global(attempt->hook)) {
+        snprintf(channel, sizeof(channel), "_%" PRIx64, attempt->life);
+    }
     /* The message's time is part of the id, because a restored cluster reuses sequences. */
-    snprintf(out->id_header, HOOK_HEADER_BYTES_MAX, ID_HEADER "msg_%s_%" PRIu64 "_%" PRIx64,
-             hook_id, message->sequence, (uint64_t)message->timestamp_ms);
+    snprintf(out->id_header, HOOK_HEADER_BYTES_MAX, ID_HEADER "msg_%s%s_%" PRIu64 "_%" PRIx64,
+             hook_id, channel, message->sequence, (uint64_t)message->timestamp_ms);
     snprintf(out->timestamp_header, HOOK_HEADER_BYTES_MAX, "webhook-timestamp: %" PRId64, now_s);
     buf_printf(content, "%s.%" PRId64 ".", out->id_header + sizeof(ID_HEADER) - 1, now_s);
     size_t body_offset = content->size;

@@ -5,13 +5,14 @@
 #include "chat/hooks/hook.h"
 #include "chat/page.h"
 
-#define HOOK_HEADER_BYTES_MAX 96
+#define HOOK_HEADER_BYTES_MAX 112
 
 struct hook_attempt {
     const uint8_t *hook_id;
     const struct hook *hook;
     const char *cluster_id;
     const char *channel_id;          /* as clients know it */
+    uint64_t life;                   /* of the channel */
     const struct message_page *page; /* of one message */
     int64_t now_ms;                  /* wall time */
 };

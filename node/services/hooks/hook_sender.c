@@ -66,16 +66,21 @@ static bool has_news(void *context)
 
 static void report(void *context, struct buf *command)
 {
-    SCOPED(buf) list = {}, value = {};
-    deliveries_report(((struct hook_sender *)context)->deliveries, &list);
-    if (list.size > 0) {
+    SCOPED(buf) list = {}, positions = {}, value = {};
+    deliveries_report(((struct hook_sender *)context)->deliveries, &list, &positions);
+    if (positions.size > 0) {
+        const struct global_hook_change change = {.operation = GLOBAL_HOOK_PROGRESS,
+                                                  .reports = buf_bytes(&list),
+                                                  .positions = buf_bytes(&positions)};
+        global_hook_append_command(&change, (struct command){}, command);
+    } else if (list.size > 0) {
         hook_change_encode(&(struct hook_change){.operation = HOOK_PROGRESS}, &value);
         command_encode(&(struct command){.kind = COMMAND_HOOK,
                                          .value = buf_bytes(&value),
                                          .payload = buf_bytes(&list)},
                        command);
     }
-    command->failed |= buf_failed(&list) || buf_failed(&value);
+    command->failed |= buf_failed(&list) || buf_failed(&positions) || buf_failed(&value);
 }
 
 static void repeat_report(void *context)

@@ -13,6 +13,9 @@ extern const struct generator cluster_generator;
 extern const struct generator emoji_generator;
 extern const struct generator erasure_generator;
 extern const struct generator export_generator;
+extern const struct generator end_users_generator;
+extern const struct generator metadata_generator;
+extern const struct generator global_hooks_generator;
 extern const struct generator guests_generator;
 extern const struct generator group_channels_generator;
 extern const struct generator groups_generator;
@@ -61,5 +64,5 @@ const struct generator *const team_generators[] = {
     &preservation_generator,  &attachments_generator,
     &provisioning_generator,  &group_channels_generator,
     &activity_generator,      &export_generator,
-    &rewrites_generator,      NULL,
+    &rewrites_generator, &metadata_generator,      &global_hooks_generator, &end_users_generator, NULL,
 };

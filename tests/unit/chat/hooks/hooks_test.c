@@ -1,7 +1,10 @@
 /* Webhooks in the state machine. */
 #include "unit/chat/private_fixture.h"
 
+#include "base/hex.h"
 #include "chat/hooks/hook_queries.h"
+#include "chat/messages/records.h"
+#include "chat/records/record_queries.h"
 
 #define RAW(text) ((struct bytes){text, sizeof(text) - 1})
 
@@ -205,7 +208,7 @@ static void test_the_bytes_of_format_8(void **state)
     buf_reset(&encoded);
     RECORD_ENCODE(hook_record,
                   (&(struct hook){HOOK_JSON, RAW("n"), RAW(ID ID), RAW("u"), RAW("o"), RAW("s"),
-                                  RAW("r\0"), 1, RAW("h"), 9}),
+                                  RAW("r\0"), 1, RAW("h"), 9, 0, 0}),
                   &encoded);
     assert_true(bytes_equal(buf_bytes(&encoded),
                             RAW("\x02\x01n\x20" ID ID "\x01u\x01o\x01s\x02r\0\x01\x01h\x09")));
@@ -238,6 +241,120 @@ static void test_a_post_has_format_10_only_with_its_mentions(void **state)
     }
 }
 
+/* ---- global hooks ---- */
+
+static enum command_outcome change_global(struct fixture *f, unsigned number, const char *creator,
+                                          struct global_hook_change what)
+{
+    const struct id id = id_of(number);
+    char text[2 * HOOK_ID_BYTES + 1];
+    SCOPED(buf) hook = {}, encoded = {};
+    struct command command;
+    hex_write(id.bytes, HOOK_ID_BYTES, text);
+    RECORD_ENCODE(hook_record,
+                  (&(struct hook){.kind = HOOK_JSON,
+                                  .name = RAW("all"),
+                                  .secret = {id.bytes, HOOK_SECRET_BYTES},
+                                  .creator = bytes_of_text(creator)}),
+                  &hook);
+    what.hook_id = bytes_of_text(text);
+    what.hook = buf_bytes(&hook);
+    global_hook_append_command(&what, (struct command){.timestamp_ms = NOW_MS}, &encoded);
+    assert_int_equal(command_format(buf_bytes(&encoded)), COMMAND_END_USERS_FORMAT);
+    assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
+    return apply(f, command).outcome;
+}
+
+static enum command_outcome act_on_global(struct fixture *f, enum global_hook_operation operation,
+                                          unsigned number, const char *creator, const char *former)
+{
+    return change_global(
+        f, number, creator,
+        (struct global_hook_change){.operation = operation, .former_creator = bytes_of_text(former)});
+}
+
+/* Returns the position afterwards. */
+static uint64_t report_global(struct fixture *f, unsigned number, uint64_t life, uint64_t sequence)
+{
+    const struct id id = id_of(number);
+    SCOPED(buf) list = {};
+    struct global_position position;
+    global_reports_add(&list, &(struct global_report){id.bytes, life, sequence});
+    const struct global_hook_change what = {.operation = GLOBAL_HOOK_PROGRESS,
+                                            .positions = buf_bytes(&list)};
+    assert_int_equal(change_global(f, 0, "", what), COMMAND_OK);
+    assert_int_equal(CHAT_READ(f->chat, NULL, &position, global_position_record, life, id.bytes), 0);
+    return position.sequence;
+}
+
+static void test_global_hooks_are_limited_and_change_only_as_the_leader_has_checked(void **state)
+{
+    struct fixture *f = *state;
+    assert_int_equal(act_on_global(f, GLOBAL_HOOK_CREATE, 0, "", ""), COMMAND_REFUSED);
+    for (unsigned i = 0; i <= GLOBAL_HOOKS_MAX; i++) {
+        assert_int_equal(act_on_global(f, GLOBAL_HOOK_CREATE, i, "ann", ""),
+                         i < GLOBAL_HOOKS_MAX ? COMMAND_OK : COMMAND_TOO_MANY_HOOKS);
+    }
+    assert_int_equal(act_on_global(f, GLOBAL_HOOK_CREATE, 0, "ann", ""), COMMAND_OK);
+    assert_int_equal(act(f, "c", HOOK_DELETE, 0, "").outcome, COMMAND_HOOK_NOT_FOUND);
+    assert_int_equal(act_on_global(f, GLOBAL_HOOK_ADOPT, 0, "bob", "ann"), COMMAND_OK);
+    assert_int_equal(act_on_global(f, GLOBAL_HOOK_ADOPT, 0, "eve", "ann"), COMMAND_HOOK_NOT_PAUSED);
+    assert_int_equal(act_on_global(f, GLOBAL_HOOK_DELETE, 0, "", "ann"), COMMAND_HOOK_NOT_FOUND);
+    assert_int_equal(act_on_global(f, GLOBAL_HOOK_DELETE, 0, "", "bob"), COMMAND_OK);
+    assert_int_equal(create(f, "ann", "c", 99, HOOK_JSON), COMMAND_OK);
+    assert_int_equal(act_on_global(f, GLOBAL_HOOK_DELETE, 99, "", ""), COMMAND_HOOK_NOT_FOUND);
+    assert_int_equal(count_records(f, "hh"), GLOBAL_HOOKS_MAX);
+}
+
+static void test_the_sweep_removes_only_a_removed_hooks_positions(void **state)
+{
+    struct fixture *f = *state;
+    const size_t channel_count = GLOBAL_SWEEP_LOOKS_MAX / 2 + 1;
+    uint64_t life = 0;
+    assert_int_equal(act_on_global(f, GLOBAL_HOOK_CREATE, 1, "ann", ""), COMMAND_OK);
+    assert_int_equal(act_on_global(f, GLOBAL_HOOK_CREATE, 2, "ann", ""), COMMAND_OK);
+    for (size_t i = 0; i < channel_count; i++) {
+        char id[PRIVATE_ID_BYTES + 1];
+        (void)snprintf(id, sizeof(id), "pv%032zx", i);
+        DONE(f, creation(id, RAW("ann\0"), 0));
+        life = chat_applied(f->chat);
+        assert_int_equal(report_global(f, 1, life, 5) + report_global(f, 2, life, 7), 12);
+    }
+    assert_int_equal(report_global(f, 2, life, 6), 7);
+    assert_int_equal(report_global(f, 2, life + 1, 6), 0); /* no channel has that life */
+    assert_int_equal(report_global(f, 3, life, 6), 0);
+    assert_int_equal(act_on_global(f, GLOBAL_HOOK_DELETE, 1, "", "ann"), COMMAND_OK);
+    for (size_t step = 0; step < 2; step++) {
+        assert_int_equal(count_records(f, "hw"), 1);
+        assert_int_equal(act_on_global(f, GLOBAL_HOOK_SWEEP, 0, "", ""), COMMAND_OK);
+    }
+    assert_int_equal(count_records(f, "hw"), 0);
+    assert_int_equal(count_records(f, "hg"), channel_count);
+    assert_int_equal(report_global(f, 2, life, 0), 7);
+}
+
+static void test_beyond_the_limit_the_oldest_periods_belong_to_nobody(void **state)
+{
+    static const char *const owners[] = {"ann", "bob"};
+    static const uint8_t nobody[ACCOUNT_KEY_BYTES];
+    struct fixture *f = *state;
+    uint64_t sequences[PAST_PERIODS_MAX + 1];
+    DONE(f, creation(ROOM, RAW("ann\0bob\0"), 0));
+    assert_int_equal(act_on_global(f, GLOBAL_HOOK_CREATE, 1, "ann", ""), COMMAND_OK);
+    for (size_t i = 0; i <= PAST_PERIODS_MAX; i++) {
+        sequences[i] = apply(f, saying("ann", "hello")).sequence;
+        DONE(f, handover(owners[i % 2], owners[(i + 1) % 2]));
+    }
+    const struct channel_info channel = seen_by(f, "ann");
+    for (size_t i = 0; i <= PAST_PERIODS_MAX; i++) {
+        struct period period;
+        assert_int_equal(chat_find_period(f->chat, &channel, sequences[i], &period), 0);
+        const struct bytes owner = {period.owner, ACCOUNT_KEY_BYTES};
+        assert_true(i < 2 ? bytes_equal(owner, (struct bytes){nobody, sizeof(nobody)})
+                          : is_key_of(owner, owners[i % 2]));
+    }
+}
+
 #define WITH_CHAT(test) cmocka_unit_test_setup_teardown(test, open_chat, close_chat)
 
 int main(void)
@@ -248,6 +365,9 @@ int main(void)
         WITH_CHAT(test_hooks_of_a_private_channel_are_its_owners),
         WITH_CHAT(test_a_position_starts_at_the_end_and_never_goes_back),
         WITH_CHAT(test_a_channel_has_a_limited_sorted_list_and_takes_it_along),
+        WITH_CHAT(test_global_hooks_are_limited_and_change_only_as_the_leader_has_checked),
+        WITH_CHAT(test_the_sweep_removes_only_a_removed_hooks_positions),
+        WITH_CHAT(test_beyond_the_limit_the_oldest_periods_belong_to_nobody),
         cmocka_unit_test(test_the_bytes_of_format_8),
         cmocka_unit_test(test_a_post_has_format_10_only_with_its_mentions),
     };

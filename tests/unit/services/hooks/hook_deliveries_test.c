@@ -167,7 +167,7 @@ static void assert_reports(uint64_t sequence, const char *error)
 {
     struct buf list = {0};
     struct hook_report report;
-    deliveries_report(deliveries, &list);
+    deliveries_report(deliveries, &list, &(struct buf){});
     struct bytes rest = buf_bytes(&list);
     assert_true(hook_reports_next(&rest, &report));
     assert_int_equal(rest.size, 0);
@@ -247,7 +247,7 @@ static void test_a_lost_report_is_repeated_and_then_all_rests(void **state)
     send_many(&testing.chat, "c", 0, 1);
     (void)serve();
     respond(0, 200);
-    deliveries_report(deliveries, &list);
+    deliveries_report(deliveries, &list, &(struct buf){});
     buf_finish(&list);
     deliveries_repeat_report(deliveries);
     assert_reports(1, "");
@@ -320,7 +320,7 @@ static void test_failing_hooks_get_half_of_the_requests(void **state)
     (void)serve();
     assert_int_equal(post_count, 10 + 4 + 1);
     /* The next leader knows from the log which hooks fail. */
-    deliveries_report(deliveries, &list);
+    deliveries_report(deliveries, &list, &(struct buf){});
     change("", (struct hook_change){.operation = HOOK_PROGRESS}, buf_bytes(&list));
     buf_finish(&list);
     take_over_with_8_requests();
