@@ -1,17 +1,20 @@
-/* A series of commands about guests, invites and channels, applied by two replicas. The checker
- * then compares the memberships with their indexes, counts and flags.
+/* A series of commands about guests, end users, invites and channels, applied by two replicas. The
+ * checker then compares the memberships with their indexes, counts and flags.
  *
  * An entry takes 3 bytes, which choose from small sets so that entries meet. After a first byte of
- * 255, the rest of the input is the value of a COMMAND_GUEST. */
+ * 255, the rest of the input is the value of a COMMAND_GUEST, and after 254 of a COMMAND_END_USER.
+ */
 #include "base/errors.h"
 #include "chat/accounts/account_command.h"
 #include "chat/attention/join_change.h"
+#include "chat/end_users/end_user.h"
 #include "chat/guests/guest.h"
 #include "chat/people/erasure_walk.h"
 #include "input.h"
 #include "replicas.h"
 
 #define RAW 255
+#define RAW_END_USER 254
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -26,10 +29,13 @@ enum action {
     REGISTER,
     ERASE,
     JOB,
+    SET_END_USER,
+    DISABLE,
     ACTION_COUNT
 };
 
-static const char *const people[] = {"ann", "bob", "cat", "dan"};
+#define END_USER_ID "eu--000000000000000000000001"
+static const char *const people[] = {"ann", "bob", "cat", END_USER_ID};
 /* The second half is private. */
 static const char *const channels[] = {"a", "b", "pv00000000000000000000000000000001",
                                        "pv00000000000000000000000000000002"};
@@ -58,7 +64,10 @@ static void encode_account(const struct draft *draft, uint64_t index, struct buf
     change.options = (draft->what & 16) == 0 ? ACCOUNT_WITH_GUEST : 0;
     change.until_ms = draft->what / 32 * ENTRIES_MAX / 8;
     change.operation = draft->action == CREATE_USER ? ACCOUNT_CREATE_USER : ACCOUNT_SET_GUEST;
-    if (draft->action == INVITE) {
+    if (draft->action == DISABLE) {
+        change.operation = ACCOUNT_SET_DISABLED;
+        change.options = ACCOUNT_WITH_DISABLED;
+    } else if (draft->action == INVITE) {
         change.operation = ACCOUNT_CREATE_INVITE;
         change.user_id = (struct bytes){0};
         change.token = (struct bytes){code, sizeof(code)};
@@ -102,9 +111,10 @@ static void encode_of_channel(const struct draft *draft, struct buf *out)
 static void take_entry(struct input *input, struct chat *chat, uint64_t index, struct buf *out)
 {
     const uint8_t first = take_u8(input);
-    if (first == RAW) {
+    if (first == RAW || first == RAW_END_USER) {
         const struct bytes value = take_bytes(input, ACCOUNT_CHANGE_BYTES_MAX);
-        command_encode(&(struct command){.kind = COMMAND_GUEST, .value = value}, out);
+        const enum command_kind kind = first == RAW ? COMMAND_GUEST : COMMAND_END_USER;
+        command_encode(&(struct command){.kind = kind, .value = value}, out);
         return;
     }
     const uint8_t who = take_u8(input);
@@ -117,6 +127,12 @@ static void take_entry(struct input *input, struct chat *chat, uint64_t index, s
     if (draft.action == JOB) {
         const int rc = guest_find_step(chat, index, out);
         CHECK(rc == 0 || rc == ERR_NOT_FOUND);
+    } else if (draft.action == SET_END_USER) {
+        end_user_change_append_command(
+            &(struct end_user_change){draft.what % 2 == 0 ? END_USER_SET : END_USER_ENROL,
+                                      draft.person, bytes_of_text(END_USER_ID),
+                                      .name = draft.command.author_id},
+            out);
     } else if (draft.action == ERASE) {
         erasure_append_command(
             &(struct erasure_change){.operation = ERASURE_BEGIN, .user_id = draft.person}, out);

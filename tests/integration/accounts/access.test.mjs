@@ -14,8 +14,17 @@ import { authSection, inSeconds, Issuer, OPS, RIGHTS as COMMON_RIGHTS, writeUser
 import { WsClient } from '../lib/websocket.mjs';
 
 const bytes = (text) => Buffer.from(text).toString('base64');
-const RIGHTS = [...COMMON_RIGHTS, 'users', 'converse'];
-const CALLERS = [...RIGHTS, 'nobody', 'guest'];
+const RIGHTS = [...COMMON_RIGHTS, 'users', 'converse', 'access'];
+const CALLERS = [...RIGHTS, 'nobody', 'guest', 'endUser'];
+// An end user who is in no channel is treated as a caller without any right in these. All others are forbidden.
+const FOR_END_USERS = `Discover WhoAmI GetUsers GetAvatar ListChannels ListConversations WatchChannels ListChannelMembers
+  RemoveChannelMember SetChannelSettings SendMessage SendMessages Publish Subscribe ReadHistory ReadRelated ReadReplies
+  ReadThread GetThreads FollowThread ListThreads ListInbox ListPins ReadStreams SearchMessages MarkRead ListUnread
+  GetPresence SendSignal UploadFile DiscardUpload DownloadFile PressButton UseElement GetInteraction
+  GetPushKey RegisterPush UnregisterPush TestPush`.split(/\s+/);
+// These need no credential, so an end user's makes no difference.
+const OPEN = `Register Login SuggestUserId GetLoginOptions GetOrganization GetLogo RequestPasswordReset ConfirmEmail
+  StopMail PostToHook`.split(/\s+/);
 const onChannel = ['read', 'send', 'create', 'send_as', 'moderate', 'manage'];
 
 // The right that a method needs; null: whoever is known may call it and sees what it may see. A good
@@ -81,6 +90,8 @@ const TABLE = {
     RemoveChannelMember: { right: 'manage', request: { channelId: 'a', userId: 'robot' }, on: unary },
     ListChannelMembers: { right: 'read', request: { channelId: 'a' }, on: unary },
     SetChannelOwner: { right: 'read', request: { channelId: 'a', userId: 'robot' }, on: unary },
+    SetChannelMetadata: { right: 'read', request: { channelId: 'a' }, on: unary },
+    ListConversations: { right: null, request: {}, on: unary },
     SetTopic: { right: 'send', request: { channelId: 'a' }, on: unary },
     WatchChannels: { right: null, request: {}, on: ['ws'] },
     // `create` would do for its creator.
@@ -131,6 +142,8 @@ const TABLE = {
     ListUsers: { right: 'users', orRight: 'converse', request: {}, on: unary, isForGuests: true },
     CreateInvite: { right: 'users', request: {}, on: unary },
     CreateBot: { right: 'users', request: { userId: 'robot' }, on: unary },
+    SetEndUser: { right: 'access', request: { subject: 'customer' }, on: unary },
+    GetEndUser: { right: 'access', orRight: 'users', request: { subject: 'customer' }, on: unary },
     SetRoles: { right: 'users', request: { userId: 'robot' }, on: unary },
     SetDisabled: { right: 'users', request: { userId: 'robot' }, on: unary },
     SuggestUserId: { right: null, request: { name: 'Ann' }, on: unary },
@@ -306,7 +319,7 @@ describe('access', () => {
     const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
     issuer = new Issuer(dir);
     for (const right of [...RIGHTS, 'admin', 'nobody']) tokens[right] = issuer.token(`${right}-holder`, [right]);
-    const extra = `${authSection(issuer, `  users_file: ${writeUsers(dir)}\n  accounts: {enabled: true}\n`)}    users: {cluster: [users]}\n    converse: {conversations: [create]}\n`;
+    const extra = `${authSection(issuer, `  users_file: ${writeUsers(dir)}\n  accounts: {enabled: true}\n`)}    users: {cluster: [users]}\n    converse: {conversations: [create]}\n    access: {conversations: [access]}\n`;
     cluster = await Cluster.start({ dir, extra: `search: {enabled: true}\nfiles: {quota: 1MiB}\n${extra}`, metadata: bearer(tokens.admin) });
     leader = await cluster.leader();
     [follower] = cluster.followersOf(leader);
@@ -321,6 +334,8 @@ describe('access', () => {
     const { code } = await accounts('CreateInvite', { isGuest: true }, keeper);
     tokens.guest = (await accounts('Register', { code, userId: 'gus', password: 'long enough' })).token;
     assert.equal((await accounts('SetRoles', { userId: 'gus', roles: ['admin', 'users', 'converse'] }, keeper)).user.isGuest, true);
+    tokens.endUser = issuer.token('customer', ['admin', 'users', 'converse', 'access']);
+    assert.equal((await accounts('SetEndUser', { subject: 'customer' }, bearer(tokens.access))).user.isEndUser, true);
     for (const node of [leader, follower]) {
       for (const right of CALLERS) {
         clients.set(`${node.id} ${right}`, new Client(node.grpc, undefined, { metadata: bearer(tokens[right]) }));
@@ -349,7 +364,8 @@ describe('access', () => {
     }
   });
 
-  function expected({ right, orRight, andRight, isForGuests, isForSessions }, held) {
+  function expected({ right, orRight, andRight, isForGuests, isForSessions }, held, method) {
+    if (held === 'endUser' && !FOR_END_USERS.includes(method) && !OPEN.includes(method)) return 'forbidden';
     if (isForSessions) return held === 'guest' ? 'allowed' : 'forbidden'; // the others have JWTs
     if (held === 'guest' && isForGuests !== undefined) return isForGuests ? 'allowed' : 'forbidden';
     if (right === null || (right === held && !andRight) || orRight === held) return 'allowed';
@@ -367,7 +383,7 @@ describe('access', () => {
             await Promise.all(CALLERS.map(async (held) => {
               if ((row.isOnlyRefused && held === row.right) || (held === 'guest' && method === 'Logout')) return;
               const actual = await PROTOCOLS[protocol](node, held, service, method, request);
-              if (actual !== expected(row, held)) {
+              if (actual !== expected(row, held, method)) {
                 wrong.push(`${method} on the ${node === leader ? 'leader' : 'follower'} with ${held}: ${actual}`);
               }
             }));
@@ -440,6 +456,7 @@ describe('access', () => {
       assert.equal(refused.status, 401, path);
       assert.match(refused.headers.get('www-authenticate'), /^Bearer /);
       assert.equal((await page(leader, path, `Bearer ${tokens.read}`)).status, 403, path);
+      assert.equal((await page(leader, path, `Bearer ${tokens.endUser}`)).status, 403, path);
       assert.equal((await page(leader, path, `Bearer ${tokens.status}`)).status, 200, path);
     }
     const client = new Client(leader.grpc);

@@ -166,6 +166,7 @@ const ON_CHANNEL = {
   ],
   ListChannelMembers: [[on(), OK, OK, OK]],
   SetChannelOwner: [[on({ userId: 'bob' }), FORBIDDEN, OK, OK]],
+  SetChannelMetadata: [[on({ metadata: { order: '1' } }), FORBIDDEN, FORBIDDEN, OK]],
   SetTopic: [[on({ topic: 'New' }), OK, FORBIDDEN, OK]],
   CreateIncomingHook: [[on({ name: 'x' }), FORBIDDEN, FORBIDDEN, OK]],
   CreateOutgoingHook: [
@@ -424,6 +425,7 @@ const LISTS = {
     { readerId: 'ann', limit: 1 },
     { joinedOnly: true, readerId: 'ann' },
   ],
+  ListConversations: [{}, { limit: 1 }, { readerId: 'ann' }, { readerId: 'bob', unreadOnly: true }],
   ListInbox: [{}, { readerId: 'bob' }, { readerId: 'bob', unreadOnly: true }],
   ListThreads: [{}, { readerId: 'bob' }, { readerId: 'bob', unreadOnly: true }],
   SearchMessages: [{ query: 'said' }, { query: 'all', limit: 1 }],
@@ -473,7 +475,7 @@ const UNRELATED =
   BeginTotp ConfirmTotp RemoveTotp SetCommands ListCommands SetAppFeatures ListApps
   SetRetentionPolicy GetRetentionPolicy PreviewRetentionPolicy ReleaseHold
   ProvisionUser DeprovisionUser ListProvisionedUsers ProvisionGroup ListProvisionedGroups GetProvisioningStatus
-  GetActivity SetGuest SetOrganization SetLinks GetOrganization GetLogo`.split(/\s+/);
+  GetActivity SetGuest SetEndUser GetEndUser SetOrganization SetLinks GetOrganization GetLogo`.split(/\s+/);
 
 // `page`: must not mention the channel. `protocol`: serves the methods above.
 const ROUTES = {

@@ -97,6 +97,26 @@ test('a token acts as the end user on every node and protocol, whatever roles it
   await ws.close();
 });
 
+test('a follower that has missed SetEndUser does not let the token use its roles', async () => {
+  const { follower, leader } = team;
+  const header = bearer(team.issuer.token('c:late', ['admin']));
+  await team.connect(follower, header, 'ReadHistory', { channelId: 'a' });
+  let calls;
+  let userId;
+  follower.process.signal('SIGSTOP');
+  try {
+    userId = (await team.connect(leader, users.backend, 'SetEndUser', { subject: 'c:late' })).user.userId;
+    const room = await team.connect(leader, users.backend, 'CreatePrivateChannel', { memberIds: [userId] });
+    calls = ['a', room.channel.channelId].flatMap((channelId) =>
+      ['SendMessage', 'ReadHistory'].map((method) => outcomeOf(team.grpc(follower, header, method, { channelId }))),
+    );
+  } finally {
+    follower.process.signal('SIGCONT');
+  }
+  assert.deepEqual(await Promise.all(calls), [ABSENT, ABSENT, 'OK', 'OK']);
+  assert.equal((await whoIs(header)).userId, userId);
+});
+
 test('concurrent first calls create one account, which later tokens do not rename', async () => {
   const tokens = Array.from({ length: 12 }, () => bearer(endUserToken(team, 'c:3', { name: ' Cy\n ' })));
   const { nodes } = team.cluster;
@@ -117,7 +137,7 @@ test('nothing gives an end user a login, a role, a group, a public channel or ow
     ['CreateToken', { userId, name: 'x' }],
     ['AddChannelMembers', { channelId: 'a', userIds: [userId] }],
     ['OpenDirect', { userIds: [userId] }],
-    ['SetGroup', { groupId: 'all', addUserIds: [userId] }, NO_USER],
+    ['SetGroup', { groupId: 'crew', memberIds: [userId] }, NO_USER],
     ['ProvisionUser', { user: { userId } }, NO_USER],
   ]) {
     assert.equal(await outcome('boss', method, request), expected, method);
@@ -171,9 +191,9 @@ test('an end user learns only the names in their room, and mentions nobody outsi
   const given = (user) => Object.entries(user).filter(([, value]) => value && value !== '0' && value.length !== 0);
   assert.deepEqual(seen.map(given).map(Object.fromEntries), [{ userId: 'ann', displayName: 'ann' }]);
 
-  const { sequence } = await say(own.header, channelId, '@ann @boss @bob', { mentions: ['ann', 'boss', 'bob'] });
+  const { sequence } = await say(own.header, channelId, '@ann @boss @bob');
   const { messages } = await call(own.header, 'ReadHistory', { channelId });
-  assert.deepEqual(messages.find((message) => message.sequence === sequence).mentions, ['ann']);
+  assert.deepEqual(messages.find((message) => message.sequence === sequence).mentioned.userIds, ['ann']);
   const { channels } = await call('ann', 'ListChannels', {});
   assert.equal(channels.find((channel) => channel.channelId === channelId).hasEndUsers, true);
 });

@@ -95,11 +95,11 @@ static const struct method_case {
     {DISPATCH_CHANGE_PASSWORD, "", 0},
     {DISPATCH_CONFIRM_LOGIN, "", 0},
     {DISPATCH_GET_USERS, "{\"userIds\":[\"bob\"]}", 0},
-    {DISPATCH_LIST_USERS, "{}", AUTH_USERS | AUTH_PRIVATE_CREATE},
+    {DISPATCH_LIST_USERS, "{}", AUTH_USERS | AUTH_PRIVATE_CREATE | AUTH_PRIVATE_ACCESS},
     {DISPATCH_CREATE_INVITE, "{}", AUTH_USERS},
     {DISPATCH_CREATE_BOT, "{\"userId\":\"bot\"}", AUTH_USERS},
     {DISPATCH_SET_ROLES, "{\"userId\":\"bob\"}", AUTH_USERS},
-    {DISPATCH_SET_DISABLED, "{\"userId\":\"bob\"}", AUTH_USERS},
+    {DISPATCH_SET_DISABLED, "{\"userId\":\"bob\"}", AUTH_USERS | AUTH_PRIVATE_ACCESS},
     {DISPATCH_CREATE_TOKEN, "", 0},
     {DISPATCH_LIST_TOKENS, "{}", 0},
     {DISPATCH_REVOKE_TOKEN, "{\"tokenId\":\"0123456789abcdef01234567\"}", 0},
@@ -131,7 +131,7 @@ static const struct method_case {
     {DISPATCH_POST_TO_HOOK, "", 0},
     /* These need accounts: tests/integration/accounts/access.test.mjs. */
     {DISPATCH_LIST_HANDOVERS, "", AUTH_USERS},
-    {DISPATCH_ERASE_USER, "", AUTH_USERS},
+    {DISPATCH_ERASE_USER, "", AUTH_USERS | AUTH_PRIVATE_ACCESS},
     {DISPATCH_DISCOVER, "{}", 0},
     /* These take several steps: tests/integration/accounts/access.test.mjs. */
     {DISPATCH_LIST_FILE_USAGE, "", AUTH_USERS},
@@ -235,6 +235,10 @@ static const struct method_case {
     {DISPATCH_GET_ASSISTANT_THREADS, "{\"channelId\":\"a\"}", AUTH_READ},
     {DISPATCH_FIND_CHANNEL_NAME, "{}", 0},
     {DISPATCH_BIND_CHANNEL_NAME, "", 0}, /* tests/integration/slack/names.test.mjs */
+    {DISPATCH_SET_END_USER, "{\"subject\":\"customer\"}", AUTH_PRIVATE_ACCESS},
+    {DISPATCH_GET_END_USER, "{\"subject\":\"customer\"}", AUTH_USERS | AUTH_PRIVATE_ACCESS},
+    {DISPATCH_SET_CHANNEL_METADATA, "", AUTH_READ}, /* tests/integration/metadata/ */
+    {DISPATCH_LIST_CONVERSATIONS, "{}", 0},
 };
 
 /* ---- the fixture: roles by name, and callers who have one ---- */

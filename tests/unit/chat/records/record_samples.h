@@ -5,6 +5,7 @@
 
 #include "base/array.h"
 #include "base/errors.h"
+#include "base/hex.h"
 #include "base/sha256.h"
 #include "chat/accounts/account_command.h"
 #include "chat/activity/activity.h"
@@ -18,10 +19,12 @@
 #include "chat/channels/claims.h"
 #include "chat/cluster/finalize.h"
 #include "chat/emoji/emoji.h"
+#include "chat/end_users/end_user.h"
 #include "chat/files/file_queries.h"
 #include "chat/groups/group_queries.h"
 #include "chat/guests/guest.h"
 #include "chat/holds/hold.h"
+#include "chat/hooks/global_hook.h"
 #include "chat/import/import.h"
 #include "chat/mail/mail.h"
 #include "chat/make_private/move.h"
@@ -138,6 +141,56 @@ static inline void samples_make_guest(struct chat *chat)
     for (size_t i = 0; i < RECORD_COUNT(entries); i++) {
         assert_int_equal(recorded_apply(chat, buf_bytes(&entries[i])).outcome, COMMAND_OK);
         buf_finish(&entries[i]);
+    }
+}
+
+static inline void samples_change_global_hook(struct chat *chat, int64_t now_ms, uint8_t number,
+                                              struct global_hook_change change)
+{
+    const uint8_t secret[HOOK_SECRET_BYTES] = {0xa1, 0x1c, number};
+    const struct hook hook = {.kind = HOOK_JSON,
+                              .name = {"shop", 4},
+                              .secret = {secret, sizeof(secret)},
+                              .creator = {"shop", 4}};
+    char id[2 * HOOK_ID_BYTES + 1];
+    SCOPED(buf) data = {}, positions = {}, entry = {};
+    hex_write(secret, HOOK_ID_BYTES, id);
+    RECORD_ENCODE(hook_record, &hook, &data);
+    global_reports_add(&positions, &(struct global_report){secret, chat_applied(chat), 1});
+    change.hook_id = bytes_of_text(id);
+    change.hook = buf_bytes(&data);
+    change.former_creator = hook.creator;
+    change.positions = buf_bytes(&positions);
+    global_hook_append_command(&change, (struct command){.timestamp_ms = now_ms}, &entry);
+    assert_int_equal(recorded_apply(chat, buf_bytes(&entry)).outcome, COMMAND_OK);
+}
+
+/* Leaves a hook with a position in a channel that has a new owner, and the sweep after another. */
+static inline void samples_add_global_hook(struct chat *chat, int64_t now_ms)
+{
+    const struct command steps[] = {
+        {.kind = COMMAND_CREATE_PRIVATE, .payload = {"shop\0clerk", sizeof("shop\0clerk")}},
+        {.kind = COMMAND_SEND_MESSAGE, .payload = {"order", 5}, .author_id = {"shop", 4}},
+        {.kind = COMMAND_SET_OWNER, .payload = {"clerk", 5}, .author_id = {"shop", 4}},
+    };
+    const struct global_hook_change creation = {.operation = GLOBAL_HOOK_CREATE};
+    samples_change_global_hook(chat, now_ms, 1, creation);
+    samples_change_global_hook(chat, now_ms, 2, creation);
+    samples_change_global_hook(chat, now_ms, 2,
+                               (struct global_hook_change){.operation = GLOBAL_HOOK_DELETE});
+    for (size_t i = 0; i < RECORD_COUNT(steps); i++) {
+        SCOPED(buf) entry = {};
+        struct command command = steps[i];
+        command.timestamp_ms = now_ms;
+        command.channel_id = bytes_of_text("pv0000000000000000000000000000a11c");
+        command.reach = REACH_PRIVATE;
+        account_subject_key((struct bytes){"shop", 4}, command.guard.subject);
+        command_encode(&command, &entry);
+        assert_int_equal(recorded_apply(chat, buf_bytes(&entry)).outcome, COMMAND_OK);
+        if (i == 0) { /* the position names the channel by the last log index */
+            samples_change_global_hook(
+                chat, now_ms, 1, (struct global_hook_change){.operation = GLOBAL_HOOK_PROGRESS});
+        }
     }
 }
 
@@ -827,6 +880,40 @@ static inline void samples_provision(struct chat *chat, int64_t now_ms)
     }
 }
 
+/* One is in a private channel, and the other is erased. */
+static inline void samples_add_end_users(struct chat *chat, int64_t now_ms)
+{
+    static const char members[] = "mover\0eu--000000000000000000000001";
+    static const char metadata[] = "plan\0pro";
+    const struct bytes ids[] = {bytes_of_text(members + sizeof("mover")),
+                                bytes_of_text("eu--000000000000000000000002")};
+    const char *const subjects[] = {"customer:1", "customer:2"};
+    struct buf entry = {0};
+    for (size_t i = 0; i < RECORD_COUNT(ids); i++) {
+        end_user_change_append_command(&(struct end_user_change){END_USER_SET,
+                                                                 bytes_of_text(subjects[i]),
+                                                                 ids[i],
+                                                                 bytes_of_text("Customer"),
+                                                                 {metadata, sizeof(metadata)}},
+                                       &entry);
+        samples_take(chat, &entry, now_ms);
+    }
+    struct command create = {.kind = COMMAND_CREATE_PRIVATE,
+                             .channel_id = bytes_of_text("pv0000000000000000000000000000e0d0"),
+                             .payload = {members, sizeof(members)}};
+    account_subject_key(bytes_of_text("mover"), create.guard.subject);
+    command_encode(&create, &entry);
+    samples_take(chat, &entry, now_ms);
+    account_change_append_command(&(struct account_change){.operation = ACCOUNT_SET_DISABLED,
+                                                           .options = ACCOUNT_WITH_DISABLED,
+                                                           .user_id = ids[1]},
+                                  &entry);
+    samples_take(chat, &entry, now_ms);
+    erasure_append_command(&(struct erasure_change){.operation = ERASURE_BEGIN, .user_id = ids[1]},
+                           &entry);
+    samples_take(chat, &entry, now_ms);
+}
+
 /* The group's channel is archived before its task is done, and then made private. */
 static inline void samples_close_group_channel(struct chat *chat, int64_t now_ms)
 {
@@ -902,8 +989,10 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_open_upload(samples->chat, samples->now_ms);
     samples_set_links(samples->chat, samples->now_ms);
     samples_report_activity(samples->chat, samples->now_ms);
+    samples_add_global_hook(samples->chat, samples->now_ms);
     samples_set_retention(samples->chat, samples->now_ms);
     samples_provision(samples->chat, samples->now_ms);
+    samples_add_end_users(samples->chat, samples->now_ms);
     if (extent == SAMPLES_HELD) {
         samples_hold(samples->chat, samples->now_ms);
     }
