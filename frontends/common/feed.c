@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/memory.h"
+#include "presence_feed.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -125,6 +126,52 @@ static void on_closed(void *context)
     tell(context, FEED_CLOSED);
 }
 
+/* ---- presence ---- */
+
+static size_t presence_backlog(void *context)
+{
+    const struct feed *feed = ((const struct feed_source *)context)->feed;
+    const size_t unsent = net_unsent(feed->net);
+    const size_t page_bytes = feed->page != NULL ? feed->page_bytes : 0;
+    return unsent > page_bytes ? unsent - page_bytes : 0;
+}
+
+static void on_notice(void *context, struct presence_notice *notice)
+{
+    struct feed_source *source = context;
+    source->feed->events->notice(source, notice);
+}
+
+static void on_presence_failed(void *context, const struct dispatch_status *status)
+{
+    struct feed_source *source = context;
+    source->feed->events->ended(source, status);
+}
+
+static const struct presence_feed_events presence_events = {
+    .backlog = presence_backlog, .notice = on_notice, .failed = on_presence_failed};
+
+static void create_presence(struct feed_source *source, const ProtobufCMessage *request)
+{
+    struct feed *feed = source->feed;
+    const struct presence_feed_options options = {
+        .dispatch = feed->session->host->dispatch,
+        .loop = feed->session->loop,
+        .caller = &feed->session->caller,
+        .connection = feed->connection,
+        .waiting = &feed->waiting,
+        .events = &presence_events,
+        .context = source,
+    };
+    source->presence = presence_feed_create(request, &options);
+}
+
+static void destroy_presence(struct feed_source *source)
+{
+    presence_feed_destroy(source->presence);
+    source->presence = NULL;
+}
+
 /* ---- the feed's one page ---- */
 
 /* Lets the sources that wait ask, one after the other, until one has the page. */
@@ -171,6 +218,7 @@ void feed_start(struct feed_source *source)
     park(source);
     tell_end(source);
     ask(source->feed);
+    presence_feed_start(source->presence);
 }
 
 void feed_charge(struct feed *feed, size_t bytes)
@@ -184,6 +232,7 @@ void feed_charge(struct feed *feed, size_t bytes)
 void feed_next(struct feed *feed)
 {
     struct feed_source *source = feed->current;
+    presence_feeds_resume(&feed->waiting);
     if (feed->page == NULL) {
         return;
     }
@@ -210,9 +259,10 @@ static void take_page(struct feed_source *source)
         feed_next(feed);
         return;
     }
+    const struct bytes encoded = dispatch_page_encoded(feed->page, source->format);
     feed->current = source;
-    feed->events->page(source, dispatch_page_encoded(feed->page, source->format),
-                       dispatch_page_count(feed->page, source->format));
+    feed->page_bytes = encoded.size;
+    feed->events->page(source, encoded, dispatch_page_count(feed->page, source->format));
 }
 
 static void forget(struct feed_source *source)
@@ -243,7 +293,10 @@ static void run_news(struct net_task *task)
     if ((news & (FEED_PARKED | FEED_STARVED)) != 0) {
         park(source);
     }
-    source->is_ended = source->is_ended || (news & FEED_ENDED) != 0;
+    if ((news & FEED_ENDED) != 0) {
+        source->is_ended = true;
+        destroy_presence(source); /* at once: a slow client hears of the end much later */
+    }
     tell_end(source);
     if ((news & FEED_STARVED) == 0) {
         ask(feed);
@@ -263,6 +316,7 @@ void feed_init(struct feed *feed, struct client_session *session, const struct n
     *feed = (struct feed){.session = session, .net = net, .events = events};
     list_init(&feed->sources);
     list_init(&feed->parked);
+    list_init(&feed->waiting);
     net_timer_init(&feed->retry, session->loop, on_retry);
 }
 
@@ -290,8 +344,12 @@ int feed_add(struct feed *feed, struct feed_source *source, ProtobufCMessage *re
     source->format = format;
     source->task.run = run_news;
     list_init(&source->parked_link);
+    if (presence_feed_is_wanted(request)) {
+        create_presence(source, request);
+    }
     if (dispatch_subscribe(session->host->dispatch, &session->caller, request, UINT64_MAX, &events,
                            &source->subscription) != 0) {
+        destroy_presence(source);
         budget_give(session->host->memory, SOURCE_BYTES);
         return ERR_NOMEM;
     }
@@ -307,6 +365,7 @@ void feed_remove(struct feed_source *source)
         return;
     }
     source->is_removed = true;
+    destroy_presence(source);
     list_remove(&source->link);
     list_remove(&source->parked_link);
     if (source->feed->current == source) {

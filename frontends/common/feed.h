@@ -9,6 +9,8 @@
 #include "common/session.h"
 
 struct feed;
+struct presence_feed;
+struct presence_notice;
 
 /* One channel of a feed. Embedded in the owner's object, and zeroed. */
 struct feed_source {
@@ -29,6 +31,7 @@ struct feed_source {
     uint64_t last_sequence;
     char cluster_id[CLUSTER_ID_HEX_BYTES + 1];
     /* The loop's. */
+    struct presence_feed *presence; /* NULL: the request has no `presence`, or it has ended */
     bool is_open;
     bool is_started;
     bool is_ended;
@@ -40,8 +43,10 @@ struct feed_events {
     void (*opened)(struct feed_source *source);
     /* A page is to be sent. It stays valid until feed_next() or feed_close(). */
     void (*page)(struct feed_source *source, struct bytes encoded, size_t message_count);
-    /* It was refused (is_open is false), or it has ended after its last page. The owner removes it,
-     * at once or later. */
+    /* A notice is to be sent, also while a page is. Only for a request with `presence`. */
+    void (*notice)(struct feed_source *source, struct presence_notice *notice);
+    /* It was refused (is_open is false), its notices have failed, or it has ended after its last
+     * page. The owner removes it, at once or later. */
     void (*ended)(struct feed_source *source, const struct dispatch_status *status);
     /* The last callback of a source, never inside a function of this header. The source may be
      * freed, and if source_count is 0, the feed. */
@@ -52,6 +57,8 @@ struct feed {
     struct client_session *session;
     const struct net_connection *net; /* valid while there are sources */
     const struct feed_events *events;
+    const void *connection; /* optional, as in dispatch_call: its own signals are not delivered */
+    struct list waiting;    /* for presence_feeds_resume() */
     struct list sources;
     size_t source_count;       /* of sources before their `closed` */
     struct list parked;        /* sources that wait to ask for a page */
@@ -59,6 +66,7 @@ struct feed {
     atomic_bool is_drained;    /* at that retry, the client had received everything */
     atomic_bool has_page;      /* a page is being read, is on its way, or is being sent */
     struct message_page *page; /* is being sent; NULL: none */
+    size_t page_bytes;         /* of its encoding */
     struct budget_claim page_claim;
     struct feed_source *current; /* whose page it is; NULL: it was removed */
 };

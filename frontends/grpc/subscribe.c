@@ -7,6 +7,7 @@
 #include "base/errors.h"
 #include "grpc_internal.h"
 #include "heartbeat.h"
+#include "notices.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,6 +21,7 @@ struct subscribe_call {
     uint32_t owner;
     struct net_task opened;
     struct heartbeat heartbeat;
+    struct notices *notices; /* NULL: without presence */
     struct h2_metadata headers[2];
     char cluster_id[CLUSTER_ID_HEX_BYTES + 1];
     char last_sequence[sizeof("18446744073709551615")];
@@ -32,6 +34,7 @@ static void ask_first(struct net_task *post)
     struct subscribe_call *subscribe = CONTAINER_OF(post, struct subscribe_call, opened);
     if (!subscribe->call.is_over) {
         heartbeat_start(&subscribe->heartbeat);
+        notices_start(subscribe->notices);
     }
     h2_call_ask_turn(subscribe->call.stream);
     call_unref(&subscribe->call);
@@ -98,6 +101,10 @@ static void on_page(void *context, struct message_page *page)
 static bool may_read(void *context, bool *wants_small_page)
 {
     const struct subscribe_call *subscribe = context;
+    if (!notices_claim_stream(subscribe->notices)) {
+        h2_call_end_turn(subscribe->call.stream);
+        return false;
+    }
     const struct budget *memory = net_memory(h2_server_net(subscribe->call.frontend->server));
     *wants_small_page =
         budget_is_short(memory) && budget_has_room(memory, subscribe->owner, BUDGET_PREFERRED);
@@ -109,6 +116,14 @@ static void on_idle(void *context)
 {
     struct subscribe_call *subscribe = context;
     h2_call_end_turn(subscribe->call.stream);
+    notices_release_stream(subscribe->notices);
+}
+
+static void on_closed(void *context)
+{
+    struct subscribe_call *subscribe = context;
+    notices_destroy(subscribe->notices);
+    call_unref(&subscribe->call);
 }
 
 /* ---- the client's side: the server's thread ---- */
@@ -128,16 +143,20 @@ static void run(struct call *call, ProtobufCMessage *request)
         .idle = on_idle,
         .may_read = may_read,
         .ended = call_on_ended,
-        .closed = call_on_released,
+        .closed = on_closed,
         .context = subscribe,
         .format = page_format(call),
     };
     subscribe->owner = dispatch_owner_of(&call->caller);
+    subscribe->notices = notices_create(call, request, &subscribe->subscription);
     call_ref(call);
     int rc =
         dispatch_subscribe(call->frontend->dispatch, &call->caller, request,
                            h2_call_deadline_ns(call->stream), &events, &subscribe->subscription);
     if (rc != 0) {
+        notices_stop(subscribe->notices);
+        notices_destroy(subscribe->notices);
+        subscribe->notices = NULL;
         call_fail_for_memory(call);
         call_unref(call);
     }
@@ -145,8 +164,11 @@ static void run(struct call *call, ProtobufCMessage *request)
 
 static void sent(struct call *call)
 {
-    heartbeat_postpone(&((struct subscribe_call *)call)->heartbeat);
-    h2_call_ask_turn(call->stream);
+    struct subscribe_call *subscribe = (struct subscribe_call *)call;
+    heartbeat_postpone(&subscribe->heartbeat);
+    if (!notices_sent(subscribe->notices)) {
+        h2_call_ask_turn(call->stream);
+    }
 }
 
 static void turn(struct call *call)
@@ -161,6 +183,7 @@ static void closed(struct call *call)
 {
     struct subscribe_call *subscribe = (struct subscribe_call *)call;
     heartbeat_stop(&subscribe->heartbeat);
+    notices_stop(subscribe->notices);
     if (subscribe->subscription != NULL) {
         dispatch_subscription_close(subscribe->subscription);
     }

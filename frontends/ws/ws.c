@@ -324,6 +324,7 @@ int ws_open(struct ws_service *service, struct net_connection *net, struct clien
     client_session_move(&ws->session, from);
     client_show_online(&ws->session);
     feed_init(&ws->feed, &ws->session, net, &ws_feed_events);
+    ws->feed.connection = ws;
     ws->service = service;
     ws->told_changes = atomic_load(&service->changes);
     ws->net = net;

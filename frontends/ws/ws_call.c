@@ -425,12 +425,7 @@ static void run_request(struct ws_reply *reply, const struct jsonrpc_request *re
     ProtobufCMessage *message;
     struct json_error fault;
     bool is_text = false;
-    const char *user_id = NULL;
-    int rc =
-        method->id == DISPATCH_SUBSCRIBE ? ws_read_presence(request->params, &user_id, &fault) : 0;
-    if (rc == 0) {
-        rc = params_decode(method, request->params, &message, &is_text, &fault);
-    }
+    int rc = params_decode(method, request->params, &message, &is_text, &fault);
     if (rc == ERR_INVALID) {
         refuse_params(reply, method, fault.text);
     } else if (rc != 0) {
@@ -440,7 +435,7 @@ static void run_request(struct ws_reply *reply, const struct jsonrpc_request *re
         protobuf_c_message_free_unpacked(message, NULL);
         refuse_params(reply, NULL, "invalid params: a login has at most 16 KiB");
     } else if (method->is_streaming) {
-        ws_subscribe(reply, message, is_text, user_id);
+        ws_subscribe(reply, message, is_text);
     } else {
         (void)submit(reply, method, message, is_text, envelope);
     }

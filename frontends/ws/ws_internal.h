@@ -8,7 +8,7 @@
  * limits.memory bounds all connections together.
  *
  * Reading order: ws.c (life, receiving, closing), ws_send.c, ws_login.c (who is there), ws_call.c
- * (requests and answers), ws_subscription.c, ws_presence.c, ws_notice.c; engine.c and ws_frames.c
+ * (requests and answers), ws_subscription.c, ws_notice.c; engine.c and ws_frames.c
  * turn bytes into messages. */
 #ifndef RAFTOGRAM_WS_INTERNAL_H
 #define RAFTOGRAM_WS_INTERNAL_H
@@ -221,42 +221,21 @@ struct ws_subscription {
     struct ws *ws;
     uint64_t id;
     uint64_t sent_sequence; /* at least this one was sent or skipped */
-    char *user_id;          /* NULL: without presence */
-    struct dispatch_presence *presence;
     struct ws_reply reply;
-    atomic_uint references; /* the feed's, and one for each notice on its way */
-    bool is_watcher;        /* of WatchChannels; `channel_id` is empty */
-    bool is_opening;        /* `reply` is not sent yet */
+    bool is_watcher; /* of WatchChannels; `channel_id` is empty */
+    bool is_opening; /* `reply` is not sent yet */
     char channel_id[];
 };
 
 extern const struct feed_events ws_feed_events;
 
-/* Opens a subscription. Takes ownership of the request message and the reply. `user_id` NULL:
- * without presence. */
-void ws_subscribe(struct ws_reply *reply, ProtobufCMessage *request, bool is_text,
-                  const char *user_id);
-/* Ends a subscription: the client is told why. */
-void ws_subscription_end(struct ws_subscription *subscription,
-                         const struct dispatch_status *status);
-void ws_subscription_unref(struct ws_subscription *subscription);
+/* Opens a subscription. Takes ownership of the request message and the reply. */
+void ws_subscribe(struct ws_reply *reply, ProtobufCMessage *request, bool is_text);
 void ws_unsubscribe(struct ws_reply *reply, const json_t *params);
 /* Notes that the answer is queued: notifications may follow. */
 void ws_subscription_start(struct ws_subscription *subscription);
 /* Closes all subscriptions of a connection that is gone. */
 void ws_close_subscriptions(struct ws *ws);
-
-/* ---- ws_presence.c ---- */
-
-/* Reads the params `presence` and `userId` of Subscribe. `*user_id` is NULL without presence, and
- * empty without a user; a view. Errors: ERR_INVALID with `fault`. */
-int ws_read_presence(const json_t *params, const char **user_id, struct json_error *fault);
-/* Ends a started subscription that shows a user whom the caller, as of now, may not name. Returns
- * false if it did. */
-bool ws_check_presence(struct ws_subscription *subscription);
-/* Begins the notices of a subscription that wants them, after its answer. */
-void ws_open_presence(struct ws_subscription *subscription);
-void ws_close_presence(struct ws_subscription *subscription);
 
 /* ---- ws_login.c ---- */
 

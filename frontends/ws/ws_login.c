@@ -171,16 +171,9 @@ bool ws_login_refresh(struct ws *ws)
 /* The new principal also counts for what is subscribed to. */
 static void renew_subscriptions(struct ws *ws)
 {
-    struct list *link = ws->feed.sources.next;
-    while (link != &ws->feed.sources) {
-        struct ws_subscription *subscription =
-            LIST_ENTRY(link, struct ws_subscription, source.link);
-        link = link->next;
-        dispatch_subscription_renew(subscription->source.subscription,
+    LIST_FOR_EACH (link, &ws->feed.sources) {
+        dispatch_subscription_renew(LIST_ENTRY(link, struct feed_source, link)->subscription,
                                     ws->session.caller.principal);
-        if (subscription->source.is_started) {
-            (void)ws_check_presence(subscription);
-        }
     }
 }
 

@@ -37,7 +37,6 @@ static void close_subscription(struct ws_subscription *subscription)
 {
     subscription->ws->subscription_count--;
     list_remove(&subscription->held_link);
-    ws_close_presence(subscription);
     feed_remove(&subscription->source);
     if (subscription->is_opening) {
         end_opening(subscription);
@@ -52,7 +51,8 @@ void ws_close_subscriptions(struct ws *ws)
     feed_close(&ws->feed);
 }
 
-void ws_subscription_end(struct ws_subscription *subscription, const struct dispatch_status *status)
+static void end_subscription(struct ws_subscription *subscription,
+                             const struct dispatch_status *status)
 {
     if (subscription->is_opening) {
         ws_reply_status(&subscription->reply, status);
@@ -73,23 +73,19 @@ void ws_subscription_end(struct ws_subscription *subscription, const struct disp
 
 static void on_ended(struct feed_source *source, const struct dispatch_status *status)
 {
-    ws_subscription_end(subscription_of(source), status);
+    end_subscription(subscription_of(source), status);
     ws_regulate(subscription_of(source)->ws);
 }
 
-void ws_subscription_unref(struct ws_subscription *subscription)
+static void destroy(struct ws_subscription *subscription)
 {
-    if (--subscription->references > 0) {
-        return;
-    }
     free(subscription->reply.id);
-    free(subscription->user_id);
     free(subscription);
 }
 
 static void on_closed(struct feed_source *source)
 {
-    ws_subscription_unref(subscription_of(source));
+    destroy(subscription_of(source));
 }
 
 /* ---- opening, and pages ---- */
@@ -97,9 +93,6 @@ static void on_closed(struct feed_source *source)
 void ws_subscription_start(struct ws_subscription *subscription)
 {
     feed_start(&subscription->source);
-    if (!subscription->source.is_removed) {
-        ws_open_presence(subscription);
-    }
 }
 
 static void on_opened(struct feed_source *source)
@@ -151,46 +144,51 @@ static void on_page(struct feed_source *source, struct bytes encoded, size_t mes
     }
 }
 
-const struct feed_events ws_feed_events = {
-    .opened = on_opened, .page = on_page, .ended = on_ended, .closed = on_closed};
+static void on_notice(struct feed_source *source, struct presence_notice *notice)
+{
+    const struct bytes members = dispatch_notice_members(notice);
+    struct buf text = {0};
+    ws_begin_text(&text);
+    jsonrpc_open_notification(&text, dispatch_notice_method(notice));
+    append_id(&text, subscription_of(source));
+    buf_append_byte(&text, ',');
+    buf_append(&text, members.data, members.size);
+    buf_append_text(&text, "}}");
+    ws_send(subscription_of(source)->ws, &text);
+}
+
+const struct feed_events ws_feed_events = {.opened = on_opened,
+                                           .page = on_page,
+                                           .notice = on_notice,
+                                           .ended = on_ended,
+                                           .closed = on_closed};
 
 /* Returns NULL with `status`. */
-static struct ws_subscription *create(struct ws *ws, const char *channel_id, const char *user_id,
+static struct ws_subscription *create(struct ws *ws, const char *channel_id,
                                       struct dispatch_status *status)
 {
     const struct client_host *host = ws->session.host;
-    char *user = NULL;
-    if (user_id != NULL && channel_id[0] != '\0' &&
-        !dispatch_presence_allow(host->dispatch, &ws->session.caller, channel_id, user_id, &user,
-                                 status)) {
-        return NULL;
-    }
     bool has_room = ws->subscription_count < host->options->max_subscriptions;
     client_set_overloaded(status,
                           has_room ? "out of memory" : "too many subscriptions on this connection");
     struct ws_subscription *subscription =
         has_room ? calloc(1, sizeof(*subscription) + strlen(channel_id) + 1) : NULL;
     if (subscription == NULL) {
-        free(user);
         return NULL;
     }
     subscription->ws = ws;
-    subscription->references = 1;
-    subscription->user_id = user;
     strcpy(subscription->channel_id, channel_id);
     list_init(&subscription->held_link);
     return subscription;
 }
 
-void ws_subscribe(struct ws_reply *reply, ProtobufCMessage *request, bool is_text,
-                  const char *user_id)
+void ws_subscribe(struct ws_reply *reply, ProtobufCMessage *request, bool is_text)
 {
     struct ws *ws = reply->ws;
     struct dispatch_status status;
     bool is_watcher = request->descriptor != &raftogram__v1__subscribe_request__descriptor;
     const Raftogram__V1__SubscribeRequest *query = (const void *)request;
-    struct ws_subscription *subscription =
-        create(ws, is_watcher ? "" : query->channel_id, user_id, &status);
+    struct ws_subscription *subscription = create(ws, is_watcher ? "" : query->channel_id, &status);
     if (subscription == NULL) {
         protobuf_c_message_free_unpacked(request, NULL);
         ws_reply_status(reply, &status);
@@ -200,7 +198,7 @@ void ws_subscribe(struct ws_reply *reply, ProtobufCMessage *request, bool is_tex
         is_watcher || query->live_only ? UINT64_MAX : query->after_sequence;
     if (feed_add(&ws->feed, &subscription->source, request,
                  is_text ? DISPATCH_PAGE_JSON_TEXT : DISPATCH_PAGE_JSON) != 0) {
-        ws_subscription_unref(subscription);
+        destroy(subscription);
         ws_reply_status(reply, &status);
         return;
     }

@@ -6,6 +6,7 @@
 #include "json/json.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 /* Time between two notices about users of a channel. Each watcher adds to it, so that a large
@@ -16,6 +17,14 @@
 #define SIGNAL_WATCHER_NS NS_PER_MS
 #define SIGNAL_BURST_NS (2 * NS_PER_S)
 
+struct presence_notice *presence_notice_create(const char *method)
+{
+    struct presence_notice *notice = NEW(struct presence_notice);
+    atomic_init(&notice->references, 1);
+    notice->method = method;
+    return notice;
+}
+
 struct presence_notice *presence_notice_ref(struct presence_notice *notice)
 {
     atomic_fetch_add(&notice->references, 1);
@@ -25,6 +34,10 @@ struct presence_notice *presence_notice_ref(struct presence_notice *notice)
 void presence_notice_unref(struct presence_notice *notice)
 {
     if (notice != NULL && atomic_fetch_sub(&notice->references, 1) == 1) {
+        if (notice->protobuf != NULL) {
+            buf_finish(notice->protobuf);
+            free(notice->protobuf);
+        }
         buf_finish(&notice->members);
         buf_finish(&notice->signal);
         free(notice);
@@ -33,11 +46,10 @@ void presence_notice_unref(struct presence_notice *notice)
 
 static struct presence_notice *create_notice(const char *method, struct bytes channel_id)
 {
-    struct presence_notice *notice = NEW(struct presence_notice);
-    atomic_init(&notice->references, 1);
-    notice->method = method;
+    struct presence_notice *notice = presence_notice_create(method);
     buf_append_text(&notice->members, "\"channelId\":");
     json_append_string(&notice->members, channel_id);
+    notice->body_offset = notice->members.size + strlen(",");
     return notice;
 }
 

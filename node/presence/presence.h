@@ -32,12 +32,16 @@
 /* What subscribers are told, shared between them: counted references. */
 struct presence_notice {
     atomic_uint references;
-    const char *method; /* "presence" or "signal" */
+    const char *method; /* "presence", "signal" or "reads" */
     /* The members of the notification but `subscription`, as JSON without braces. */
     struct buf members;
+    size_t body_offset;             /* in `members`: where the one after `channelId` begins */
+    _Atomic(struct buf *) protobuf; /* the owner may cache an encoding here; freed with it */
     struct buf signal; /* its user and its kind, each with a NUL; empty in other notices */
 };
 
+/* Returns a notice without members. */
+struct presence_notice *presence_notice_create(const char *method);
 struct presence_notice *presence_notice_ref(struct presence_notice *notice);
 void presence_notice_unref(struct presence_notice *notice);
 

@@ -22,7 +22,7 @@ ALLOWED = {
     # A server owns its calls, and the last call ends the server.
     "node/peer": [{"call", "server"}],
     # One connection: who it is, what it sends, its calls and its subscriptions.
-    "frontends/ws": [{"ws", "ws_call", "ws_login", "ws_presence", "ws_send", "ws_subscription"}],
+    "frontends/ws": [{"ws", "ws_call", "ws_login", "ws_send", "ws_subscription"}],
 }
 
 

@@ -5,6 +5,7 @@
 #include "base/memory.h"
 #include "common/feed.h"
 #include "connect.h"
+#include "services/presence/presence.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -76,14 +77,20 @@ static void write_head(struct connect_feed *stream)
     }
 }
 
-static void write_message(struct connect_feed *stream, struct bytes encoded)
+/* Sends the envelope of a message of `message_size` bytes, and then `lent`. */
+static void write_envelope(struct connect_feed *stream, size_t message_size, struct bytes lent)
 {
     uint8_t envelope[8]; /* ends with the flags, which are 0, and the size */
     size_t size = ENVELOPE_BYTES - (stream->has_flags ? 1 : 0);
     stream->has_flags = false;
-    store_u64_be(envelope, encoded.size);
+    store_u64_be(envelope, message_size);
     http1_send(&stream->session->http, (struct bytes){envelope + sizeof(envelope) - size, size},
-               encoded);
+               lent);
+}
+
+static void write_message(struct connect_feed *stream, struct bytes encoded)
+{
+    write_envelope(stream, encoded.size, encoded);
 }
 
 static void on_writable(struct http1_responder *responder)
@@ -158,6 +165,21 @@ static void on_page(struct feed_source *source, struct bytes encoded, size_t mes
     }
 }
 
+static void on_notice(struct feed_source *source, struct presence_notice *notice)
+{
+    struct connect_feed *stream = CONTAINER_OF(source, struct connect_feed, source);
+    SCOPED(buf) chunk = {};
+    dispatch_notice_append_chunk(notice, stream->is_json, &chunk);
+    if (buf_failed(&chunk)) {
+        struct dispatch_status status;
+        client_set_overloaded(&status, "this node has no memory left for the stream");
+        end(stream, &status);
+    } else if (stream->end.size == 0) {
+        write_envelope(stream, chunk.size, (struct bytes){0});
+        http1_send(&stream->session->http, buf_bytes(&chunk), (struct bytes){0});
+    }
+}
+
 static void on_ended(struct feed_source *source, const struct dispatch_status *status)
 {
     end(CONTAINER_OF(source, struct connect_feed, source), status);
@@ -171,8 +193,11 @@ static void on_closed(struct feed_source *source)
     free(stream);
 }
 
-static const struct feed_events feed_events = {
-    .opened = on_opened, .page = on_page, .ended = on_ended, .closed = on_closed};
+static const struct feed_events feed_events = {.opened = on_opened,
+                                               .page = on_page,
+                                               .notice = on_notice,
+                                               .ended = on_ended,
+                                               .closed = on_closed};
 
 /* ---- requests ---- */
 

@@ -7,6 +7,7 @@
 #include "common/feed.h"
 #include "cursor.h"
 #include "raftogram/v1/messaging.pb-c.h"
+#include "services/presence/presence.h"
 #include "split.h"
 #include "json/json.h"
 
@@ -17,6 +18,15 @@
 #define RETRY_MS 1000               /* time until the browser comes back */
 #define REFUSED_RETRY_MS 2000       /* the same after a refusal at a limit */
 #define EVENT_BYTES_MAX (64u << 10) /* events are gathered up to this size, then sent together */
+
+constexpr size_t USER_ID_BYTES_MAX = 256;
+
+/* What a request asks for besides its cursor. */
+struct stream_options {
+    enum dispatch_page_format format;
+    bool has_presence;
+    struct buf user_id;
+};
 
 struct events {
     struct http1_responder responder;
@@ -184,6 +194,21 @@ static void on_page(struct feed_source *source, struct bytes encoded, size_t mes
     (void)send_events(events);
 }
 
+/* The event has no id, so the client keeps the one of its last message. */
+static void on_notice(struct feed_source *source, struct presence_notice *notice)
+{
+    struct events *events = CONTAINER_OF(source->feed, struct events, feed);
+    const struct cursor_channel *channel = &events->cursor.channels[source - events->sources];
+    const struct bytes body = dispatch_notice_body(notice);
+    struct buf piece = {0};
+    buf_printf(&piece, "event: %s\ndata: {\"channelId\":", dispatch_notice_method(notice));
+    json_append_string(&piece, bytes_of_text(channel->channel_id));
+    buf_append_byte(&piece, ',');
+    buf_append(&piece, body.data, body.size);
+    buf_append_text(&piece, "}\n\n");
+    send_piece(events, &piece);
+}
+
 static void on_ended(struct feed_source *source, const struct dispatch_status *status)
 {
     struct events *events = CONTAINER_OF(source->feed, struct events, feed);
@@ -207,8 +232,11 @@ static void on_closed(struct feed_source *source)
     }
 }
 
-static const struct feed_events feed_events = {
-    .opened = on_opened, .page = on_page, .ended = on_ended, .closed = on_closed};
+static const struct feed_events feed_events = {.opened = on_opened,
+                                               .page = on_page,
+                                               .notice = on_notice,
+                                               .ended = on_ended,
+                                               .closed = on_closed};
 
 /* ---- requests ---- */
 
@@ -240,13 +268,42 @@ static bool read_encoding(const struct request *request, enum dispatch_page_form
     return *out == DISPATCH_PAGE_JSON_TEXT || strcmp(encoding, "base64") == 0;
 }
 
-static ProtobufCMessage *create_query(const struct cursor *cursor, size_t channel)
+/* Errors: ERR_INVALID with `*fault`, ERR_NOMEM. */
+static int read_options(const struct request *request, struct stream_options *out,
+                        const char **fault)
+{
+    if (!read_encoding(request, &out->format)) {
+        *fault = "encoding: text or base64";
+        return ERR_INVALID;
+    }
+    char presence[16] = "false";
+    (void)request_argument(request, "presence", presence, sizeof(presence));
+    out->has_presence = strcmp(presence, "true") == 0;
+    if (!out->has_presence && strcmp(presence, "false") != 0) {
+        *fault = "presence: true or false";
+        return ERR_INVALID;
+    }
+    struct bytes value;
+    if (out->has_presence && http_find_argument(request->head->query, "userId", &value) &&
+        (!http_decode_value(value, &out->user_id) || out->user_id.size > USER_ID_BYTES_MAX ||
+         strlen(buf_text(&out->user_id)) != out->user_id.size ||
+         !bytes_is_utf8(buf_bytes(&out->user_id)))) {
+        *fault = "userId: at most 256 bytes of UTF-8, without NUL";
+        return ERR_INVALID;
+    }
+    return buf_failed(&out->user_id) ? ERR_NOMEM : 0;
+}
+
+static ProtobufCMessage *create_query(const struct cursor *cursor, size_t channel,
+                                      struct stream_options *options)
 {
     Raftogram__V1__SubscribeRequest *query = client_new_request(DISPATCH_SUBSCRIBE);
     query->after_sequence = cursor->channels[channel].sequence;
     query->channel_id = strdup(cursor->channels[channel].channel_id);
     query->cluster_id = strdup(cursor->cluster_id);
-    if (query->channel_id == NULL || query->cluster_id == NULL) {
+    query->presence = options->has_presence;
+    query->user_id = strdup(buf_text(&options->user_id));
+    if (query->channel_id == NULL || query->cluster_id == NULL || query->user_id == NULL) {
         protobuf_c_message_free_unpacked(&query->base, NULL);
         return NULL;
     }
@@ -254,7 +311,7 @@ static ProtobufCMessage *create_query(const struct cursor *cursor, size_t channe
 }
 
 /* Takes ownership of the cursor. Errors: ERR_NOMEM. */
-static int begin(struct session *session, struct cursor *cursor, enum dispatch_page_format format)
+static int begin(struct session *session, struct cursor *cursor, struct stream_options *options)
 {
     struct events *events =
         memory_new(sizeof(*events) + cursor->count * sizeof(events->sources[0]));
@@ -265,8 +322,9 @@ static int begin(struct session *session, struct cursor *cursor, enum dispatch_p
     session->frontend->stream_count++;
     feed_init(&events->feed, &session->client, session->http.net, &feed_events);
     for (size_t i = 0; i < cursor->count; i++) {
-        ProtobufCMessage *query = create_query(cursor, i);
-        if (query == NULL || feed_add(&events->feed, &events->sources[i], query, format) != 0) {
+        ProtobufCMessage *query = create_query(cursor, i, options);
+        if (query == NULL ||
+            feed_add(&events->feed, &events->sources[i], query, options->format) != 0) {
             feed_close(&events->feed);
             if (i == 0) {
                 destroy(events);
@@ -310,17 +368,22 @@ void events_refuse_caller(const struct dispatch_status *status, struct answer *a
 
 bool events_serve(const struct request *request, struct answer *answer)
 {
-    enum dispatch_page_format format;
-    const char *fault = "encoding: text or base64";
+    struct stream_options options = {0};
+    const char *fault = NULL;
     bool is_ended = false;
     struct cursor cursor = {0};
     int rc = read_cursor(request, &cursor, &is_ended, &fault);
-    if (rc == 0 && !read_encoding(request, &format)) {
-        rc = ERR_INVALID;
+    if (rc == 0) {
+        rc = read_options(request, &options, &fault);
     }
-    if (rc != 0 || is_ended || request->head->method != HTTP_METHOD_GET) {
+    const bool is_stream = rc == 0 && !is_ended && request->head->method == HTTP_METHOD_GET;
+    if (is_stream) {
+        rc = begin(request->session, &cursor, &options);
+    } else {
         cursor_finish(&cursor);
-    } else if ((rc = begin(request->session, &cursor, format)) == 0) {
+    }
+    buf_finish(&options.user_id);
+    if (is_stream && rc == 0) {
         return true;
     }
     if (rc == ERR_INVALID) {

@@ -4,6 +4,7 @@
 #include "chat/attention/apply_shared.h"
 #include "chat/holds/apply_coverage.h"
 #include "chat/make_private/apply_former_ids.h"
+#include "chat/presence/receipts.h"
 #include "chat/slack/members.h"
 
 #include <string.h>
@@ -140,6 +141,7 @@ static void put_mark(const struct attended *at, const struct reader_key *reader,
         records_put(at->records, RECORD_KEY(read_mark_record, at->life, reader),
                     (struct bytes){mark, sizeof(mark)});
         items_pass(at, reader, 0, sequence);
+        receipts_note_mark(at->records, at->stored_id, at->life);
     }
 }
 

@@ -7,6 +7,7 @@
 #include "chat/guests/apply_contacts.h"
 #include "chat/messages/apply_message.h"
 #include "chat/messages/records.h"
+#include "chat/presence/receipts.h"
 #include "chat/records/record_types.h"
 #include "chat/streams/stream.h"
 #include "store/message_extras.h"
@@ -346,6 +347,7 @@ int attention_note_mark(struct chat *chat, struct overlay_channel *channel, stru
     const struct attended at = attended_of(&records, channel);
     const struct reader_key reader = reader_key_of(reader_id);
     items_pass(&at, &reader, 0, mark);
+    receipts_note_mark(&records, at.stored_id, at.life);
     return records_finish(&records);
 }
 

@@ -35,6 +35,7 @@ struct dispatch_subscription {
         bool is_joined_only : 1;
         bool is_badges_only : 1;
         bool wants_hidden : 1;
+        bool defers_end_users : 1;
         bool wants_permissions : 1;
     };
 
@@ -62,7 +63,7 @@ struct dispatch_subscription {
         };
         uint8_t expiry_key[16]; /* the time and this address, big-endian */
     };
-    char channel_id[]; /* followed by the cluster id of the request */
+    char channel_id[]; /* followed by the cluster id and the user id of the request */
 };
 
 static inline struct reader *reader_of_watchers(struct dispatch *dispatch)
@@ -128,6 +129,10 @@ void subscription_check_soon(struct dispatch_subscription *subscription);
 void subscriptions_sweep(struct reader *reader, uint64_t now_ns);
 /* Checks up to READER_BATCH_MAX of reader->unchecked, and ends those that are no longer allowed. */
 void subscriptions_check(struct reader *reader);
+/* Decides whether the caller may now appear under the request's user id, if it had one. */
+[[nodiscard]] bool subscription_admit_name(const struct dispatch_subscription *subscription,
+                                           const struct dispatch_caller *caller,
+                                           struct dispatch_status *status);
 /* Decides whether the caller may have the subscription now. Unless it is a watcher, `channel` is
  * what the caller sees. False: `status` says why not. */
 [[nodiscard]] bool subscription_admit(struct dispatch_subscription *subscription,

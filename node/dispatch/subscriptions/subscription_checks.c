@@ -5,6 +5,7 @@
 #include "base/cluster_time.h"
 #include "base/unconst.h"
 #include "dispatch/login/account_status.h"
+#include "dispatch/subscriptions/subscription_names.h"
 #include "dispatch/subscriptions/watch.h"
 
 /* False: `status` says why all subscriptions have to end. */
@@ -127,6 +128,18 @@ static bool admit_watcher(struct dispatch_subscription *subscription,
                         &request.base, (struct bytes){0}, status);
 }
 
+bool subscription_admit_name(const struct dispatch_subscription *subscription,
+                             const struct dispatch_caller *caller, struct dispatch_status *status)
+{
+    const char *cluster_id = subscription->channel_id + strlen(subscription->channel_id) + 1;
+    const char *user_id = cluster_id + strlen(cluster_id) + 1;
+    const bool is_own =
+        caller->principal != NULL && strcmp(user_id, caller->principal->subject) == 0;
+    return user_id[0] == '\0' || is_own ||
+           subscription_allow_name(subscription->reader->dispatch, caller, subscription->channel_id,
+                                   user_id, status);
+}
+
 bool subscription_admit(struct dispatch_subscription *subscription,
                         const struct dispatch_caller *caller, struct channel_info *channel,
                         struct dispatch_status *status)
@@ -198,7 +211,8 @@ static void check_caller(struct dispatch_subscription *subscription)
     struct dispatch_caller caller = subscription_caller(subscription);
     refresh_caller(subscription, &caller);
     subscription->is_of_guest = principal_is_guest(caller.principal);
-    if (!is_still_allowed(subscription, &caller, &status)) {
+    if (!is_still_allowed(subscription, &caller, &status) ||
+        !subscription_admit_name(subscription, &caller, &status)) {
         if (status.code == DISPATCH_NOT_FOUND) {
             /* The caller has known the channel. */
             dispatch_status_set(&status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",

@@ -59,7 +59,8 @@ static bool check_cursor(struct dispatch_subscription *subscription,
                             "the cursor is of another cluster; this one is %s", cluster_id);
         return false;
     }
-    if (!subscription_admit(subscription, caller, channel, status)) {
+    if (!subscription_admit_name(subscription, caller, status) ||
+        !subscription_admit(subscription, caller, channel, status)) {
         return false;
     }
     uint64_t after = subscription->is_live_only ? 0 : subscription->hub.after_sequence;
@@ -241,12 +242,18 @@ static bool may_subscribe(struct dispatch *dispatch, const struct dispatch_calle
                           Raftogram__V1__SubscribeRequest *query, struct dispatch_status *status)
 {
     const struct dispatch_method *method = dispatch_method(DISPATCH_SUBSCRIBE);
+    if (!query->presence && query->user_id[0] != '\0') {
+        query->user_id[0] = '\0'; /* it has no meaning then, and needs no permission */
+    }
     if (!access_begin(dispatch, caller, method, &query->base, status)) {
         return false;
     }
     const char *fault = strlen(query->cluster_id) > COMMAND_ID_BYTES_MAX
                             ? "cluster_id is at most 256 bytes"
                             : dispatch_channel_id_fault(query->channel_id);
+    if (fault == NULL && strlen(query->user_id) > COMMAND_ID_BYTES_MAX) {
+        fault = "user_id is too long: at most 256 bytes are allowed";
+    }
     if (fault != NULL) {
         dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "%s", fault);
         return false;
@@ -284,9 +291,11 @@ static struct dispatch_subscription *create(const Raftogram__V1__SubscribeReques
     bool is_refused = status->code != DISPATCH_OK;
     size_t channel_bytes = is_refused ? 0 : strlen(query->channel_id) + 1;
     size_t cluster_bytes = is_refused ? 0 : strlen(query->cluster_id) + 1;
+    const char *user_id = query->presence && !is_refused ? query->user_id : "";
+    size_t user_bytes = strlen(user_id) + 1;
     struct dispatch_status *refusal = is_refused ? malloc(sizeof(*refusal)) : NULL;
     struct dispatch_subscription *subscription =
-        calloc(1, sizeof(*subscription) + channel_bytes + cluster_bytes);
+        calloc(1, sizeof(*subscription) + channel_bytes + cluster_bytes + user_bytes);
     if (subscription == NULL || (is_refused && refusal == NULL)) {
         free(refusal);
         free(subscription);
@@ -300,6 +309,7 @@ static struct dispatch_subscription *create(const Raftogram__V1__SubscribeReques
     subscription->is_live_only = query->live_only;
     memcpy(subscription->channel_id, query->channel_id, channel_bytes);
     memcpy(subscription->channel_id + channel_bytes, query->cluster_id, cluster_bytes);
+    memcpy(subscription->channel_id + channel_bytes + cluster_bytes, user_id, user_bytes);
     return subscription;
 }
 
@@ -316,12 +326,14 @@ int dispatch_subscribe(struct dispatch *dispatch, const struct dispatch_caller *
     bool is_joined_only = false;
     bool is_badges_only = false;
     bool wants_hidden = false;
+    bool defers_end_users = false;
     bool wants_permissions = false;
     if (is_watcher) {
         Raftogram__V1__WatchChannelsRequest *watch = (void *)request;
         is_joined_only = watch->joined_only != 0;
         is_badges_only = watch->badges_only != 0;
         wants_hidden = watch->with_hidden != 0;
+        defers_end_users = watch->defers_end_users != 0;
         wants_permissions = watch->with_permissions != 0;
         (void)may_watch(dispatch, caller, watch, &status);
         texts.channel_id = watch->reader_id;
@@ -345,6 +357,7 @@ int dispatch_subscribe(struct dispatch *dispatch, const struct dispatch_caller *
     subscription->is_joined_only = is_joined_only;
     subscription->is_badges_only = is_badges_only;
     subscription->wants_hidden = wants_hidden;
+    subscription->defers_end_users = defers_end_users;
     subscription->wants_permissions = wants_permissions;
     subscription->reader = is_watcher ? reader_of_watchers(dispatch) : reader_pick(dispatch);
     if (is_watcher) {

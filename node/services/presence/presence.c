@@ -7,7 +7,9 @@
 #include "base/thread.h"
 #include "dispatch/access/access.h"
 #include "dispatch/handler.h"
+#include "dispatch/subscriptions/subscription_names.h"
 #include "services/presence/presences.h"
+#include "services/presence/receipts.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -17,12 +19,13 @@
 
 struct dispatch_presence {
     struct presence_watcher watcher;
+    struct receipts_watcher receipts;
     struct dispatch *dispatch;
     struct dispatch_presence_events events;
     /* Of a member of a private channel; else the id is empty. */
     uint8_t member[ACCOUNT_KEY_BYTES];
     char private_id[PRIVATE_ID_BYTES + 1];
-    uint64_t member_as_of; /* the log index at which it was one; 0: not known */
+    atomic_uint_fast64_t member_as_of; /* the log index at which it was one; 0: not known */
 };
 
 struct note {
@@ -84,9 +87,13 @@ int presences_start(struct dispatch *dispatch, void *state)
     };
     random_bytes(&options.seed, sizeof(options.seed));
     presences->presence = presence_create(&options);
-    int rc = mailbox_init(&presences->mailbox);
+    int rc = receipts_create(dispatch->chat, &presences->receipts);
     if (rc != 0) {
         goto destroy_presence;
+    }
+    rc = mailbox_init(&presences->mailbox);
+    if (rc != 0) {
+        goto destroy_receipts;
     }
     pthread_mutex_init(&presences->lock, NULL);
     if (thread_start(&presences->thread, "presence", run, presences) != 0) {
@@ -97,6 +104,8 @@ int presences_start(struct dispatch *dispatch, void *state)
 finish_mailbox:
     pthread_mutex_destroy(&presences->lock);
     mailbox_finish(&presences->mailbox);
+destroy_receipts:
+    receipts_destroy(presences->receipts);
 destroy_presence:
     presence_destroy(presences->presence);
     return rc;
@@ -109,6 +118,7 @@ void presences_finish(void *state)
     mailbox_wake(&presences->mailbox);
     pthread_join(presences->thread, NULL);
     take_notes(presences, 0);
+    receipts_destroy(presences->receipts);
     mailbox_finish(&presences->mailbox);
     pthread_mutex_destroy(&presences->lock);
     presence_destroy(presences->presence);
@@ -174,7 +184,8 @@ bool dispatch_presence_may_know(struct dispatch_presence *presence)
     }
     struct chat *chat = presence->dispatch->chat;
     uint64_t applied = chat_applied(chat);
-    if (presence->member_as_of != 0 && chat_removal_index(chat) <= presence->member_as_of) {
+    const uint64_t as_of = presence->member_as_of;
+    if (as_of != 0 && chat_removal_index(chat) <= as_of) {
         return true;
     }
     int rc = chat_find_membership(chat, presence->member, bytes_of_text(presence->private_id));
@@ -205,16 +216,7 @@ bool dispatch_presence_allow(struct dispatch *dispatch, const struct dispatch_ca
     is_allowed = is_allowed &&
                  access_begin(dispatch, caller, dispatch_method(DISPATCH_GET_PRESENCE),
                               &request.base, status) &&
-                 access_allow(dispatch, caller, dispatch_method(DISPATCH_GET_PRESENCE),
-                              &request.base, (struct bytes){0}, status);
-    /* The subscription itself asks about membership. */
-    if (is_allowed && caller->principal != NULL &&
-        conversation_may_be_private(bytes_of_text(channel_id)) &&
-        strcmp(request.user_id, caller->principal->subject) != 0 &&
-        !channel_access_allows_all_private(dispatch, caller, CHANNEL_READ)) {
-        dispatch_status_of_refusal(COMMAND_AUTHOR_MISMATCH, status);
-        is_allowed = false;
-    }
+                 subscription_allow_name(dispatch, caller, channel_id, request.user_id, status);
     free(request.channel_id);
     if (is_allowed) {
         *name = request.user_id;
@@ -224,29 +226,63 @@ bool dispatch_presence_allow(struct dispatch *dispatch, const struct dispatch_ca
     return is_allowed;
 }
 
+static void on_marks_moved(struct receipts_watcher *watcher)
+{
+    struct dispatch_presence *presence = CONTAINER_OF(watcher, struct dispatch_presence, receipts);
+    presence->events.reads(presence->events.context);
+}
+
+/* A holder of `access` may watch a private channel without being a member. The members must not
+ * learn of them, so `*user_id` is emptied. Errors: ERR_NOMEM, those of the store. */
+static int enter_private(struct dispatch_presence *presence, const struct dispatch_caller *caller,
+                         struct bytes id, struct bytes *user_id)
+{
+    struct dispatch *dispatch = presence->dispatch;
+    struct dispatch_presences *presences = dispatch_state_of(dispatch, &presence_service);
+    if (caller->principal != NULL &&
+        !channel_access_allows_all_private(dispatch, caller, CHANNEL_READ)) {
+        memcpy(presence->member, caller->principal->standing.key, sizeof(presence->member));
+        memcpy(presence->private_id, id.data, PRIVATE_ID_BYTES);
+    }
+    uint8_t shown[ACCOUNT_KEY_BYTES];
+    struct channel_info channel;
+    account_subject_key(*user_id, shown);
+    int rc = chat_find_private(dispatch->chat, id, shown, &channel);
+    if (caller->principal != NULL && (rc != 0 || !channel.is_member)) {
+        *user_id = bytes_of_text("");
+    }
+    if (rc == 0 && presence->events.reads != NULL) {
+        rc = receipts_watch(presences->receipts, &channel, &presence->receipts);
+    }
+    return rc == ERR_NOT_FOUND ? 0 : rc; /* the subscription ends with its own error */
+}
+
 int dispatch_presence_open(struct dispatch *dispatch, const struct dispatch_caller *caller,
                            const char *channel_id, const char *user_id,
                            const struct dispatch_presence_events *events,
                            struct dispatch_presence **out)
 {
     struct dispatch_presences *presences = dispatch_state_of(dispatch, &presence_service);
+    const struct bytes id = bytes_of_text(channel_id);
+    const bool is_caller = user_id[0] == '\0' && caller->principal != NULL;
+    struct bytes name = bytes_of_text(is_caller ? caller->principal->subject : user_id);
     struct dispatch_presence *presence = NEW(struct dispatch_presence);
     presence->dispatch = dispatch;
     presence->events = *events;
-    struct channel_info channel;
-    if (caller->principal != NULL && conversation_may_be_private(bytes_of_text(channel_id)) &&
-        !channel_access_allows_all_private(dispatch, caller, CHANNEL_READ) &&
-        chat_find_channel(dispatch->chat, bytes_of_text(channel_id), &channel) != 0) {
-        memcpy(presence->member, caller->principal->standing.key, sizeof(presence->member));
-        memcpy(presence->private_id, channel_id, PRIVATE_ID_BYTES);
-    }
     presence->watcher.notify = notify;
     presence->watcher.connection = events->connection;
-    pthread_mutex_lock(&presences->lock);
-    int rc = presence_join(presences->presence, bytes_of_text(channel_id), bytes_of_text(user_id),
-                           &presence->watcher);
-    pthread_mutex_unlock(&presences->lock);
+    presence->receipts.moved = on_marks_moved;
+    struct channel_info channel;
+    const bool is_private =
+        conversation_may_be_private(id) && chat_find_channel(dispatch->chat, id, &channel) != 0;
+    int rc = is_private ? enter_private(presence, caller, id, &name) : 0;
+    if (rc == 0) {
+        pthread_mutex_lock(&presences->lock);
+        rc = presence_join(presences->presence, id, name, &presence->watcher);
+        pthread_mutex_unlock(&presences->lock);
+    }
     if (rc != 0) {
+        receipts_unwatch(presences->receipts, &presence->receipts);
         free(presence);
         return rc;
     }
@@ -261,11 +297,35 @@ void dispatch_presence_close(struct dispatch_presence *presence)
         return;
     }
     struct dispatch_presences *presences = dispatch_state_of(presence->dispatch, &presence_service);
+    receipts_unwatch(presences->receipts, &presence->receipts);
     pthread_mutex_lock(&presences->lock);
     presence_leave(presences->presence, &presence->watcher);
     pthread_mutex_unlock(&presences->lock);
     mailbox_wake(&presences->mailbox);
     free(presence);
+}
+
+int dispatch_presence_take_reads(struct dispatch_presence *presence, struct presence_notice **out)
+{
+    struct dispatch_presences *presences = dispatch_state_of(presence->dispatch, &presence_service);
+    SCOPED(buf) marks = {};
+    receipts_take(presences->receipts, &presence->receipts, &marks);
+    if (buf_failed(&marks)) {
+        return ERR_NOMEM;
+    }
+    /* Checked after the take, so that no mark is newer than the subscriber's removal. */
+    if (marks.size == 0 || !dispatch_presence_may_know(presence)) {
+        *out = NULL;
+        return 0;
+    }
+    struct presence_notice *notice = presence_notice_create("reads");
+    buf_printf(&notice->members, "\"reads\":[%s]", buf_text(&marks));
+    if (buf_failed(&notice->members) || buf_failed(&marks)) {
+        presence_notice_unref(notice);
+        return ERR_NOMEM;
+    }
+    *out = notice;
+    return 0;
 }
 
 void dispatch_presence_list(struct dispatch_presence *presence, struct buf *out)
@@ -310,35 +370,4 @@ bool dispatch_is_online(struct dispatch *dispatch, struct bytes user_id)
     const bool is_online = presence_is_online(presences->presence, user_id);
     pthread_mutex_unlock(&presences->lock);
     return is_online;
-}
-
-const char *dispatch_notice_method(const struct presence_notice *notice)
-{
-    return notice->method;
-}
-
-struct bytes dispatch_notice_members(const struct presence_notice *notice)
-{
-    return buf_bytes(&notice->members);
-}
-
-bool dispatch_notice_signal(const struct presence_notice *notice, const char **user_id,
-                            const char **kind)
-{
-    if (notice->signal.size == 0) {
-        return false;
-    }
-    *user_id = (const char *)notice->signal.data;
-    *kind = *user_id + strlen(*user_id) + 1;
-    return true;
-}
-
-struct presence_notice *dispatch_notice_ref(struct presence_notice *notice)
-{
-    return presence_notice_ref(notice);
-}
-
-void dispatch_notice_unref(struct presence_notice *notice)
-{
-    presence_notice_unref(notice);
 }

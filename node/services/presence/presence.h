@@ -1,4 +1,4 @@
-/* The service `presence`: who is in a channel, and signals. */
+/* The service `presence`: who is in a channel, signals, and read receipts. */
 #ifndef RAFTOGRAM_SERVICES_PRESENCE_H
 #define RAFTOGRAM_SERVICES_PRESENCE_H
 
@@ -15,6 +15,9 @@ struct dispatch_presence_events {
     /* Delivers a notice. Any thread, also inside dispatch_presence_open(); must only signal, and
      * keeps the notice by dispatch_notice_ref(). NULL: the user is only shown to others. */
     void (*notice)(void *context, struct presence_notice *notice);
+    /* Read marks have moved: dispatch_presence_take_reads() has them. Any thread; must only
+     * signal. NULL: the subscriber wants none. */
+    void (*reads)(void *context);
     void *context;
     const void *connection; /* as dispatch_call.connection: its own signals are not delivered */
 };
@@ -26,8 +29,9 @@ struct dispatch_presence_events {
                                            const struct dispatch_caller *caller,
                                            const char *channel_id, const char *user_id, char **name,
                                            struct dispatch_status *status);
-/* `user_id` may be empty: the subscriber is not seen. `*out` is valid until
- * dispatch_presence_close(). Errors: ERR_NOMEM, ERR_FULL. */
+/* An empty `user_id` is the caller. A subscriber is not seen without a name, nor in a private
+ * channel of which that user is no member. `*out` is valid until dispatch_presence_close(). Errors:
+ * ERR_NOMEM, ERR_FULL, those of the store. */
 [[nodiscard]] int dispatch_presence_open(struct dispatch *dispatch,
                                          const struct dispatch_caller *caller,
                                          const char *channel_id, const char *user_id,
@@ -37,6 +41,10 @@ struct dispatch_presence_events {
 void dispatch_presence_close(struct dispatch_presence *presence);
 /* Appends the users in the channel now, as GetPresence lists them, each with a NUL after it. */
 void dispatch_presence_list(struct dispatch_presence *presence, struct buf *out);
+/* Takes the read marks that have moved since the last call, as a new notice. `*out` is NULL if
+ * there are none. Errors: ERR_NOMEM. */
+[[nodiscard]] int dispatch_presence_take_reads(struct dispatch_presence *presence,
+                                               struct presence_notice **out);
 /* For one without `notice`: false once its caller has left the private channel. */
 bool dispatch_presence_may_know(struct dispatch_presence *presence);
 
@@ -50,10 +58,14 @@ void dispatch_show_name(struct dispatch *dispatch, struct bytes name, struct pre
 /* True if the account or name is online on any node. Any thread. */
 bool dispatch_is_online(struct dispatch *dispatch, struct bytes user_id);
 
-/* Returns "presence" or "signal". */
+/* Returns "presence", "signal" or "reads". */
 const char *dispatch_notice_method(const struct presence_notice *notice);
 /* Returns the members of the notification as JSON, without braces and `subscription`. */
 struct bytes dispatch_notice_members(const struct presence_notice *notice);
+/* The same without `channelId`. */
+struct bytes dispatch_notice_body(const struct presence_notice *notice);
+/* Appends the notice as a SubscribeChunk. The buffer has the error. */
+void dispatch_notice_append_chunk(struct presence_notice *notice, bool is_json, struct buf *out);
 /* False: it is no signal. The texts are valid as long as the notice. */
 bool dispatch_notice_signal(const struct presence_notice *notice, const char **user_id,
                             const char **kind);

@@ -6,6 +6,7 @@
 #include "presence/presence.h"
 
 struct dispatch_presences {
+    struct receipts *receipts;
     pthread_t thread;
     struct mailbox mailbox; /* notes of other nodes */
     atomic_size_t notes_bytes;
