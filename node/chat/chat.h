@@ -177,6 +177,7 @@ struct channel_info {
     uint64_t last_sequence;
     uint64_t first_sequence;    /* of the oldest message; last_sequence + 1 when there is none */
     int64_t first_timestamp_ms; /* of the oldest message; 0 when there is none */
+    int64_t last_timestamp_ms;  /* no message is later */
     uint64_t kept_count;        /* trimmed messages before first_sequence that a hold keeps */
     uint64_t stored_bytes;      /* payloads, authors and client ids */
     uint64_t total_bytes;       /* the same of all messages that it ever had */

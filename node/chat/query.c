@@ -24,6 +24,7 @@ static void fill_info(struct bytes id, struct bytes name, uint64_t number,
     out->last_sequence = state->last_sequence;
     out->first_sequence = state->trimmed_sequence + 1;
     out->first_timestamp_ms = state->first_timestamp_ms;
+    out->last_timestamp_ms = state->last_timestamp_ms;
     out->kept_count = state->kept_count;
     out->stored_bytes = state->total_bytes - state->trimmed_bytes;
     out->total_bytes = state->total_bytes;

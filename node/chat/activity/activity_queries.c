@@ -62,8 +62,8 @@ struct activity_weeks activity_weeks_until(int64_t now_ms)
 int chat_count_weeks(struct chat *chat, const struct channel_info *channel,
                      struct activity_weeks *weeks)
 {
-    int64_t last_ms = 0;
-    int rc = chat_find_channel_time(chat, bytes_of_text(channel->id), &last_ms);
+    const int64_t last_ms = channel->last_timestamp_ms;
+    int rc = 0;
     struct channel_info rest = *channel; /* ends with the newest message that is not counted yet */
     for (int week = ACTIVITY_WEEKS - 1;
          rc == 0 && week >= 0 && rest.last_sequence >= rest.first_sequence; week--) {

@@ -3,6 +3,7 @@
 #include "chat/admin_events/admin_event.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/channels/apply_channels.h"
+#include "chat/conversations/summaries.h"
 #include "chat/groups/apply_group_grants.h"
 #include "chat/guests/apply_guests.h"
 #include "chat/hooks/apply_hooks.h"
@@ -80,6 +81,8 @@ static void archive(const struct step *step)
     }
     set_flag(step, flags);
     step->at.channel->is_archive_known = false;
+    summaries_note_change(step->at.records->chat, step->at.channel->number,
+                          apply_index(step->at.records->chat));
 }
 
 static void set_settings(const struct step *step)

@@ -175,6 +175,21 @@ static bool ignores(const struct watch *watch, const struct channel_news_item *i
     return item->is_minor && watch->subscription->is_badges_only;
 }
 
+/* A listing that replaces dropped changes must know which deferred channels it has to send. */
+static void end_deferral(struct watch *watch, struct bytes stored_id)
+{
+    const struct dispatch_subscription *subscription = watch->subscription;
+    if (subscription->defers_end_users && subscription->is_joined_only &&
+        conversation_is_marked(stored_id)) {
+        struct watch_interest *interest = watch_add_interest(watch, stored_id, true);
+        if (interest != NULL) {
+            interest->has_changed = true;
+        } else {
+            fail(watch);
+        }
+    }
+}
+
 static void note(struct watch *watch, const struct channel_news_item *item)
 {
     const struct bytes id = conversation_plain_id(item->stored_id);
@@ -192,6 +207,7 @@ static void note(struct watch *watch, const struct channel_news_item *item)
         (conversation_is_marked(item->stored_id) || may_know(&watch->lister, item->stored_id))) {
         note_inbox(watch, item->subject != NULL ? NEWS_INBOX : NEWS_INBOX_LOSS);
     }
+    end_deferral(watch, item->stored_id);
     if (watch->must_list && !item->may_be_gone) {
         return; /* the listing finds it */
     }

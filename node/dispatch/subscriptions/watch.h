@@ -45,6 +45,7 @@ struct watch_interest {
     uint64_t oldest_item; /* the sequence of the oldest that the inbox has counted; 0: none */
     bool is_joined;       /* only with joined_only, as the next one */
     bool is_shown;        /* the client has it */
+    bool has_changed;     /* since the watcher began; only with defers_end_users too */
 };
 
 struct watch_inbox {
@@ -82,6 +83,7 @@ struct watch {
     bool is_counting;      /* the first of `changed` waits for its count */
     bool must_list;        /* changes were dropped: a listing follows the next page of changes */
     bool is_complete;      /* the client was told so */
+    bool has_deferred;     /* a listing has left out a channel with end users */
     bool has_failed;       /* it has missed a change, and must end */
     bool has_retention_changed; /* the organization's policy, and the client is yet to be told */
 };

@@ -163,6 +163,21 @@ static int add_channel(struct draft *draft, const struct channel_info *info,
     return rc;
 }
 
+/* Returns true if a listing leaves the channel out until it changes. `record` is its conversation.
+ * Only a watcher of joined channels knows which have changed, so others defer in their first
+ * listing. */
+static bool defer(struct watch *watch, const struct watch_interest *interest, struct bytes record)
+{
+    const bool may_have_changed = interest != NULL ? interest->has_changed : watch->is_complete;
+    struct conversation conversation;
+    const bool is_deferred = watch->subscription->defers_end_users &&
+                             watch->phase == WATCH_LISTING && !may_have_changed &&
+                             RECORD_DECODE(conversation_record, record, &conversation) == 0 &&
+                             (conversation.flags & CONVERSATION_HAS_END_USERS) != 0;
+    watch->has_deferred |= is_deferred;
+    return is_deferred;
+}
+
 /* Errors: as add_channel(). */
 static int add_joined(struct draft *draft, struct bytes stored_id)
 {
@@ -177,6 +192,10 @@ static int add_joined(struct draft *draft, struct bytes stored_id)
         return ERR_NOMEM;
     }
     const bool is_active = draft->joined.is_active;
+    if (defer(draft->watch, interest, buf_bytes(&draft->joined.conversation))) {
+        interest->is_shown = is_active; /* the client may have it from ListConversations */
+        return 0;
+    }
     /* A direct channel is never archived or in the trash. */
     const bool is_sent = is_active || (info.is_direct && draft->watch->subscription->wants_hidden);
     rc = is_sent ? add_channel(draft, &info, &draft->joined) : add_gone(draft, stored_id, true);
@@ -191,13 +210,26 @@ static int add_joined(struct draft *draft, struct bytes stored_id)
 
 /* ---- listings ---- */
 
+/* Errors: as add_channel(). */
+static int add_unless_deferred(struct draft *draft, const struct channel_info *info)
+{
+    struct buf *record = &draft->joined.conversation;
+    if (draft->watch->subscription->defers_end_users && channel_is_private(info)) {
+        const int rc = chat_find_conversation(draft->dispatch->chat, info, record);
+        if (rc != 0 || defer(draft->watch, NULL, buf_bytes(record))) {
+            return rc;
+        }
+    }
+    return add_channel(draft, info, NULL);
+}
+
 static int add_listed(struct draft *draft, const struct channel_info *info)
 {
     struct watch *watch = draft->watch;
     struct channel_info now;
     if (watch->phase == WATCH_LISTING) {
         int rc = watch->subscription->is_joined_only ? add_joined(draft, bytes_of_text(info->id))
-                                                     : add_channel(draft, info, NULL);
+                                                     : add_unless_deferred(draft, info);
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
     if (channel_info_life(info) > watch->former_index) {
@@ -350,6 +382,10 @@ int watch_read(struct watch *watch, enum dispatch_page_format format, struct mes
     response.inbox_unread = watch->inbox.unread;
     response.is_complete = !watch->is_complete && watch->phase == WATCH_CHANGES;
     watch->is_complete |= response.is_complete != 0;
+    if (response.is_complete && watch->has_deferred) {
+        response.deferral_case = RAFTOGRAM__V1__WATCH_CHANNELS_RESPONSE__DEFERRAL_HAS_DEFERRED;
+        response.has_deferred = true;
+    }
     if (watch->has_retention_changed) {
         response.policy_case = RAFTOGRAM__V1__WATCH_CHANNELS_RESPONSE__POLICY_HAS_RETENTION_CHANGED;
         response.has_retention_changed = true;

@@ -28,8 +28,9 @@ void thread_fill(struct arena *arena, const struct thread_summary *summary, uint
 struct current_message {
     Raftogram__V1__StoredMessage *message; /* without its payload once it was edited */
     char *text;
-    char *editor_id; /* NULL: the author wrote the text */
-    size_t bytes;    /* about what it takes in a response */
+    char *editor_id;   /* NULL: the author wrote the text */
+    size_t bytes;      /* about what it takes in a response */
+    size_t held_bytes; /* of the whole messages, which stay in memory */
 };
 /* Cuts the text to `text_bytes_max`. The call must not use work->kept for anything else.
  * Errors: ERR_NOT_FOUND, those of the store. */

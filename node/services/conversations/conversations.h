@@ -2,6 +2,10 @@
 #ifndef RAFTOGRAM_SERVICES_CONVERSATIONS_H
 #define RAFTOGRAM_SERVICES_CONVERSATIONS_H
 
+struct conversations {
+    struct summaries *summaries;
+};
+
 extern const struct service conversations_service;
 
 #endif

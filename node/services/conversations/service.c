@@ -1,16 +1,23 @@
-/* The methods of the service `conversations`. */
+/* The methods and the life of the service `conversations`. */
+#include "chat/conversations/summaries.h"
 #include "dispatch/handler.h"
 #include "services/conversations/conversations.h"
 
-static bool refuse(struct work *work)
+extern const struct method_row conversation_methods[];
+
+static int start_conversations(struct dispatch *dispatch, void *state)
 {
-    return work_fail(work, DISPATCH_UNIMPLEMENTED, "UNIMPLEMENTED", "this method is not built yet");
+    return summaries_create(dispatch->chat, &((struct conversations *)state)->summaries);
 }
 
-static const struct method_row methods[] = {
-    METHOD(LIST_CONVERSATIONS, "ListConversations", AUTH_PRIVATE_ACCESS, 0, refuse,
-           work_finish_with_outcome),
-    {0},
-};
+static void finish_conversations(void *state)
+{
+    summaries_destroy(((struct conversations *)state)->summaries);
+}
 
-const struct service conversations_service = {.methods = {methods}};
+const struct service conversations_service = {
+    .methods = {conversation_methods},
+    .state_size = sizeof(struct conversations),
+    .start = start_conversations,
+    .finish = finish_conversations,
+};
