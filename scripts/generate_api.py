@@ -112,6 +112,8 @@ class Reference:
         return re.split(r"(?<=\.) ", self.cell(name))[0]
 
     def type_of(self, field: Field) -> str:
+        if (entry := self.messages.get(field.type_name)) and entry.options.map_entry:
+            return f"map of {self.type_of(entry.field[0])} to {self.type_of(entry.field[1])}"
         if field.type_name:
             name = short_name(field.type_name)
             item = f"[{name}](#{anchor(self.method_of.get(field.type_name, name))})"
@@ -186,7 +188,8 @@ class Reference:
 
     def types(self) -> Iterator[str]:
         yield "## Types"
-        for name in sorted((self.messages.keys() | self.enums.keys()) - self.method_of.keys(), key=short_name):
+        messages = {name for name, message in self.messages.items() if not message.options.map_entry}
+        for name in sorted((messages | self.enums.keys()) - self.method_of.keys(), key=short_name):
             yield f"### {short_name(name)}"
             yield from self.paragraphs(name)
             if name in self.messages:

@@ -7,6 +7,7 @@
 #include "base/unconst.h"
 #include "chat/apps/extras.h"
 #include "chat/channels/conversation.h"
+#include "chat/metadata/metadata_map.h"
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/output.h"
@@ -236,6 +237,7 @@ static int export_message(void *context, const struct store_channel *channel,
     describe_attention(message, &mentioned, mentioned_ids, &row);
     struct extras_memory extras;
     describe_extras(message, &extras, &row);
+    metadata_map_set(&arena, &row.base, message_extras_metadata(message_extras(message)));
     message_output_json(&row, buf_text(&exporting->before));
     rc = backup_files_export_objects(exporting->store, exporting->read, message_files(message),
                                      &exporting->bucket);

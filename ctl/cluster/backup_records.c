@@ -9,6 +9,7 @@
 #include "chat/channels/conversation.h"
 #include "chat/files/file.h"
 #include "chat/hooks/hook.h"
+#include "chat/metadata/metadata.h"
 #include "chat/records/record_types.h"
 #include "cli/output.h"
 #include "json/json.h"
@@ -249,6 +250,18 @@ static json_t *show_list(struct bytes bytes, bool has_numbers, bool has_names)
     return list;
 }
 
+static json_t *show_metadata(struct bytes metadata)
+{
+    json_t *object = json_object();
+    for (struct metadata_entry entry; metadata_next(&metadata, &entry);) {
+        if (json_object_set_new_nocheck(object, entry.key, json_string_nocheck(entry.value)) != 0) {
+            json_decref(object);
+            return NULL;
+        }
+    }
+    return object;
+}
+
 static bool is_flag(const char *name)
 {
     return strncmp(name, "is_", 3) == 0 || strncmp(name, "has_", 4) == 0;
@@ -278,6 +291,8 @@ static json_t *show_value(const struct member *member, const struct backup_names
         return show_list(member->bytes, true, false);
     case MEANS_NUMBERED_NAMES:
         return show_list(member->bytes, true, true);
+    case MEANS_METADATA:
+        return show_metadata(member->bytes);
     case MEANS_SECRET:
     case MEANS_INTERNAL:
     case MEANS_MARK:
@@ -306,7 +321,8 @@ static json_t *show_member(const struct member *member, const struct backup_name
 static bool is_shown(const struct member *member)
 {
     return member->meaning != MEANS_SECRET && member->meaning != MEANS_INTERNAL &&
-           member->meaning != MEANS_MARK;
+           member->meaning != MEANS_MARK &&
+           (member->meaning != MEANS_METADATA || member->bytes.size > 0);
 }
 
 /* "read mark" and "read_mark" -> "readMark". */

@@ -146,7 +146,9 @@ static void write_overview(struct html *html, const struct listing *listing)
                    " had already expired or been purged.</dd>\n",
                    conversation->gone_sequence);
     }
-    buf_append_text(&page->text, "</dl>\n<h2>Months</h2>\n<ul>\n");
+    buf_append_text(&page->text, "</dl>\n");
+    html_message_append_metadata(page, conversation->metadata);
+    buf_append_text(&page->text, "<h2>Months</h2>\n<ul>\n");
     buf_append_text(&page->text,
                     html->months.size > 0 ? buf_text(&html->months) : "<li>No messages</li>\n");
     buf_append_text(&page->text, "</ul>\n");

@@ -4,7 +4,9 @@
 #include "base/base64.h"
 #include "base/utf8.h"
 #include "chat/accounts/account.h"
+#include "chat/metadata/metadata.h"
 #include "export/html_file.h"
+#include "store/message_extras.h"
 
 #include <inttypes.h>
 #include <time.h>
@@ -58,11 +60,24 @@ static void append_payload(const struct writer *writer, const struct message *ro
     }
 }
 
+void html_message_append_metadata(struct html_page *page, struct bytes metadata)
+{
+    size_t count = 0;
+    for (struct metadata_entry entry; metadata_next(&metadata, &entry); count++) {
+        buf_append_text(&page->text, count == 0 ? "<p class=\"note\">Metadata: " : "; ");
+        html_page_name(page, entry.key);
+        buf_append_text(&page->text, " = ");
+        html_page_name(page, entry.value);
+    }
+    buf_append_text(&page->text, count > 0 ? "</p>" : "");
+}
+
 static void append_text(const struct writer *writer, const struct message *row)
 {
     buf_append_text(writer->out, "<p class=\"text\">");
     append_payload(writer, row);
     buf_append_text(writer->out, "</p>");
+    html_message_append_metadata(writer->page, message_extras_metadata(message_extras(row)));
 }
 
 static void append_person(const struct writer *writer, struct bytes id)

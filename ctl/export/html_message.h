@@ -18,5 +18,7 @@ bool html_message_is_nested(const struct timeline *timeline, const struct html_m
 /* Appends a message or a stand-in with its nested replies, or a notice. */
 void html_message_append(struct html_page *page, const struct timeline *timeline,
                          const struct html_month *month, const struct timeline_entry *entry);
+/* Appends a paragraph, unless the metadata is empty. */
+void html_message_append_metadata(struct html_page *page, struct bytes metadata);
 
 #endif

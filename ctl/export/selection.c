@@ -131,6 +131,7 @@ static void describe(struct export_source *source, struct export_conversation *c
     }
     conversation->is_archived = (record.flags & CONVERSATION_IS_ARCHIVED) != 0;
     conversation->topic = export_keep_text(source, record.topic);
+    conversation->metadata = arena_copy(&source->arena, record.metadata);
     export_make_key(source, (struct bytes){&conversation->life, sizeof(conversation->life)},
                     conversation->key);
 }

@@ -196,6 +196,7 @@ static void append_channel(struct slack_export *slack, const struct export_conve
     buf_append_text(out, "},\"topic\":{\"value\":");
     slack_export_append_text(slack, bytes_of_text(channel->topic));
     buf_append_byte(out, '}');
+    slack_export_append_metadata(slack, channel->metadata);
 }
 
 static void write_list(struct slack_export *slack, enum list list)

@@ -7,9 +7,11 @@
 #include "base/base64.h"
 #include "base/hex.h"
 #include "chat/accounts/account.h"
+#include "chat/metadata/metadata.h"
 #include "export/files.h"
 #include "export/names.h"
 #include "markup/markup.h"
+#include "store/message_extras.h"
 
 #include <inttypes.h>
 
@@ -101,6 +103,20 @@ void slack_export_append_text(struct slack_export *slack, struct bytes markup)
     json_append_string(&slack->zip.text, buf_bytes(&slack->mrkdwn));
 }
 
+/* Slack's own member `metadata` has another form. */
+void slack_export_append_metadata(struct slack_export *slack, struct bytes metadata)
+{
+    struct buf *out = &slack->zip.text;
+    size_t count = 0;
+    for (struct metadata_entry entry; metadata_next(&metadata, &entry); count++) {
+        buf_append_text(out, count == 0 ? ",\"app_metadata\":{" : ",");
+        json_append_string(out, bytes_of_text(entry.key));
+        buf_append_byte(out, ':');
+        json_append_string(out, bytes_of_text(entry.value));
+    }
+    buf_append_text(out, count > 0 ? "}" : "");
+}
+
 static void append_payload(struct slack_export *slack, const struct message *row)
 {
     struct buf *out = &slack->zip.text;
@@ -113,6 +129,7 @@ static void append_payload(struct slack_export *slack, const struct message *row
     (void)export_source_has_memory(slack->source, !buf_failed(&slack->markup));
     buf_append_text(out, ",\"text\":");
     slack_export_append_text(slack, buf_bytes(&slack->markup));
+    slack_export_append_metadata(slack, message_extras_metadata(message_extras(row)));
 }
 
 static void append_payload_of(struct slack_export *slack, const struct timeline_entry *entry)

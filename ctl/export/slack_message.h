@@ -27,6 +27,8 @@ void slack_export_append_notice(struct slack_export *slack, const struct timelin
 void slack_export_append_user(struct slack_export *slack, struct export_person *person);
 /* `markup` is UTF-8. */
 void slack_export_append_text(struct slack_export *slack, struct bytes markup);
+/* Appends a member, after a comma, unless the metadata is empty. */
+void slack_export_append_metadata(struct slack_export *slack, struct bytes metadata);
 
 void slack_export_append_file_path(const struct message_file *file, struct buf *out);
 /* Returns the letter that precedes the conversation's key in its id. */

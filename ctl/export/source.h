@@ -50,6 +50,7 @@ struct export_conversation {
     char *id;
     char *name; /* may be empty */
     char *topic;
+    struct bytes metadata;
     char key[EXPORT_KEY_BYTES + 1];
     enum export_kind kind;
     struct export_person *creator; /* may be NULL */

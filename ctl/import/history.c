@@ -17,6 +17,7 @@
 
 #include "base/progress.h"
 #include "base/proto_builder.h"
+#include "chat/metadata/metadata_map.h"
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "import/agenda.h"
@@ -262,8 +263,10 @@ static int add_part(struct history *history, struct walk *walk, struct reacted *
     part.n_reactions = reacted != NULL ? take_reactions(history, reacted, reactions, pointers) : 0;
     enum part_kind kind =
         walk->done == 2 || (walk->done > 2 && !walk->is_huge) ? PART_TAIL : PART_FURTHER;
+    SCOPED(arena) arena = {};
     if (reacted != NULL && !is_repeat) {
         part.is_pinned = message->is_pinned;
+        metadata_map_set(&arena, &part.base, message->metadata);
         kind = is_reply ? PART_REPLY : PART_MESSAGE;
     }
     return batches_add(history->batches, history->conversation, &part, kind);

@@ -117,8 +117,10 @@ struct source_message {
     const char *parent_key;
     const struct source_person *author;
     uint64_t unix_ms; /* above 0; never less than that of the previous message */
-    /* In the web UI's markup, of any length; from a backup, any bytes. Empty only with files. */
+    /* In the web UI's markup, of any length; from a backup, any bytes. Empty only with files or
+     * metadata. */
     struct bytes text;
+    struct bytes metadata; /* from a backup: chat/metadata/metadata.h */
     /* For ImportedMessage.mentioned: distinct, at most SOURCE_MENTIONS_MAX. The text has "@" and
      * the id from source_names for each. Any other "@name", also "@channel", is only text. */
     const struct source_person *const *mentions;

@@ -12,8 +12,9 @@
  *   fields     Those of the kind's row (command_type.h), each sized. The highest bit of the first
  *              one's size says that options follow.
  *   options    Sized: numbered fields (store/fields.h), as listed in command_options.c. The file
- *              ids, the extras and the admin event follow, in this order. The option `files` has
- *              the count of the first, and `extras` and `event` have the sizes of the others.
+ *              ids, the extras, the admin event and the metadata follow, in this order. The option
+ *              `files` has the count of the first, and options of their names have the others'
+ *              sizes.
  *   guard      A struct command_guard, in every command of format 5 or later; all zero if unused.
  *
  * A SEND_MESSAGES repeats the fields and options of SEND_MESSAGE for each message. An empty
@@ -40,7 +41,7 @@
  *           extras, about_reach
  *   12      options has_rich_extras, is_by_admin, replaced_sequence
  *   13      options adder, resumption
- *   14      option erases_earlier */
+ *   14      options erases_earlier, metadata, shares_reads, has_metadata */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
 
@@ -245,6 +246,8 @@ struct command {
     uint8_t about_reach;
     bool has_rich_extras; /* SEND_MESSAGE: its extras have a part that version 11 lacks */
     bool is_by_admin;     /* the sender holds `users` (channel_names/) */
+    bool shares_reads;    /* CREATE_PRIVATE */
+    bool has_metadata;    /* IMPORT_MESSAGES: at least one of its messages has some */
     uint8_t adder;        /* enum adder (attention/additions.h) */
     bool is_import;       /* FILE: its channel takes imports, and the sender need not be a member */
     bool is_of_bucket;    /* FILE: its operation is about an object in S3 */
@@ -259,6 +262,8 @@ struct command {
     /* An encoded struct admin_event, which the leader adds. It is stored if the command succeeds.
      */
     struct bytes event;
+    /* SEND_MESSAGE, SCHEDULED, CREATE_PRIVATE: metadata/metadata.h; of a batch as `extras` */
+    struct bytes metadata;
 };
 
 /* For a new message. `target` may be NULL. Outside its thread, a reply to a thread-only message
@@ -292,6 +297,7 @@ enum command_fault {
     COMMAND_FAULT_THREAD,
     COMMAND_FAULT_EXTRAS,
     COMMAND_FAULT_REPLACED,
+    COMMAND_FAULT_METADATA, /* invalid, or on something that cannot have it */
 };
 enum command_fault command_check(const struct command *command, uint32_t payload_bytes_max);
 

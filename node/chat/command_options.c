@@ -5,6 +5,7 @@
 #include "chat/attention/additions.h"
 #include "chat/attention/attention.h"
 #include "chat/files/file.h"
+#include "chat/metadata/metadata.h"
 #include "chat/policy/policy.h"
 #include "store/message_extras.h"
 
@@ -93,6 +94,11 @@ const struct command_option command_options[] = {
     OPTION(55, "resumption", resumption, UINT64_MAX, 13, .kinds = KIND(FILE)),
     OPTION(56, "erases_earlier", erases_earlier, 1, 14, .kinds = KIND(SEND_MESSAGE),
            .raises_batch = true),
+    OPTION(57, "metadata", metadata.size, METADATA_BYTES_MAX, 14,
+           .kinds = KIND(SEND_MESSAGE) | KIND(CREATE_PRIVATE) | KIND(SCHEDULED),
+           .raises_batch = true),
+    OPTION(58, "shares_reads", shares_reads, 1, 14, .kinds = KIND(CREATE_PRIVATE)),
+    OPTION(59, "has_metadata", has_metadata, 1, 14, .kinds = KIND(IMPORT_MESSAGES)),
 };
 
 static inline uint64_t get(const struct command *command, const struct command_option *option)
@@ -187,6 +193,9 @@ int command_options_take(struct bytes_reader *reader, bool is_in_batch, struct c
     }
     if (command->event.size > 0) {
         command->event.data = bytes_reader_take(reader, command->event.size);
+    }
+    if (command->metadata.size > 0) {
+        command->metadata.data = bytes_reader_take(reader, command->metadata.size);
     }
     return options.failed || reader->failed ? ERR_CORRUPT : 0;
 }

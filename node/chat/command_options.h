@@ -8,7 +8,7 @@
 
 #define COMMAND_OPTIONS_FORMAT 3                /* the first with options */
 #define COMMAND_HAS_OPTIONS (UINT32_C(1) << 31) /* in the size of the first field */
-#define COMMAND_OPTIONS_MAX 36
+#define COMMAND_OPTIONS_MAX 39
 #define COMMAND_OPTIONS_BYTES_MAX ((size_t)COMMAND_OPTIONS_MAX * FIELDS_FIELD_BYTES_MAX)
 
 struct command_option {
@@ -33,7 +33,7 @@ uint64_t command_option_get(const struct command *command, const struct command_
 /* Encodes the command's options, and raises `*format` to what they need. Returns their size. */
 size_t command_options_put(const struct command *command, uint8_t out[COMMAND_OPTIONS_BYTES_MAX],
                            uint8_t *format);
-/* Takes the options, then the file ids, the extras and the event, and raises `*format` to what they
+/* Takes the options, then the parts whose sizes they give, and raises `*format` to what they
  * need. `is_in_batch`: the command is a message of a SEND_MESSAGES. Errors: ERR_CORRUPT. */
 [[nodiscard]] int command_options_take(struct bytes_reader *reader, bool is_in_batch,
                                        struct command *command, uint8_t *format);

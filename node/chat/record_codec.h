@@ -21,6 +21,7 @@ enum record_meaning {
     MEANS_NUMBERS,        /* 8 bytes each, little-endian */
     MEANS_NUMBERED_NAMES, /* a list: such a number, then a text and a 0 byte */
     MEANS_MARK,           /* "1": the key says it all */
+    MEANS_METADATA,       /* a map (metadata/metadata.h) */
 };
 
 struct record_field {

@@ -22,7 +22,8 @@ static bool is_bad_string(struct bytes text)
 }
 
 /* Finds the first bad string. protobuf-c does not check strings, and truncates them at NUL, so they
- * are checked in the encoded body. It looks one level deep, and at the buttons there. */
+ * are checked in the encoded body. It looks one level deep, and at the buttons and metadata
+ * there. */
 static bool find_bad_string(const ProtobufCMessageDescriptor *descriptor, struct bytes body,
                             bool is_item, struct bad_string *out)
 {
@@ -41,12 +42,14 @@ static bool find_bad_string(const ProtobufCMessageDescriptor *descriptor, struct
             out->name = field->name;
             return true;
         }
-        if (field->type != PROTOBUF_C_TYPE_MESSAGE ||
-            (is_item && field->descriptor != &raftogram__v1__button__descriptor)) {
+        if (field->type != PROTOBUF_C_TYPE_MESSAGE) {
             continue;
         }
-        if (find_bad_string(field->descriptor, read.bytes, true, out)) {
-            out->has_item = field->descriptor != &raftogram__v1__button__descriptor;
+        const bool is_map = strcmp(field->name, "metadata") == 0;
+        const bool is_part = is_map || field->descriptor == &raftogram__v1__button__descriptor;
+        if ((is_part || !is_item) && find_bad_string(field->descriptor, read.bytes, true, out)) {
+            out->name = is_map ? field->name : out->name;
+            out->has_item = !is_part;
             out->item = items;
             return true;
         }

@@ -283,6 +283,9 @@ bool work_refuse_command(struct work *work, const struct command *command)
         return work_refuse_field(work, "INVALID_FIELD",
                                  command->erases_earlier ? "erases_earlier needs an EDIT"
                                                          : "replaced_sequence needs an EDIT");
+    case COMMAND_FAULT_METADATA:
+        return work_refuse_field(work, "INVALID_FIELD",
+                                 "only a MESSAGE or an EDIT can have metadata");
     case COMMAND_FAULT_READER_ID:
         return refuse_text(work, "reader_id", command->author_id, COMMAND_ID_BYTES_MAX);
     }

@@ -268,11 +268,27 @@ static bool is_other_oneof_member(const ProtobufCFieldDescriptor *field,
            *(const uint32_t *)json_member(message, field->quantifier_offset) != field->id;
 }
 
-/* A list cannot be in a oneof, and a message without buttons must keep its released shape. */
-static bool is_empty_buttons(const ProtobufCFieldDescriptor *field, const ProtobufCMessage *message)
+/* A list or a map cannot be in a oneof, so these are left out while they are empty, and messages
+ * keep their released shapes. */
+static bool is_omitted_list(const ProtobufCFieldDescriptor *field, const ProtobufCMessage *message)
 {
-    return field->descriptor == &raftogram__v1__button__descriptor &&
-           *(const size_t *)json_member(message, field->quantifier_offset) == 0;
+    if (field->label != PROTOBUF_C_LABEL_REPEATED ||
+        *(const size_t *)json_member(message, field->quantifier_offset) > 0) {
+        return false;
+    }
+    return field->descriptor == &raftogram__v1__button__descriptor ||
+           field->descriptor == &raftogram__v1__stored_message__metadata_entry__descriptor ||
+           field->descriptor == &raftogram__v1__signal__descriptor ||
+           field->descriptor == &raftogram__v1__read_mark__descriptor ||
+           (strcmp(field->name, "metadata") == 0 &&
+            strcmp(message->descriptor->package_name, "raftogram.v1") == 0);
+}
+
+static bool is_absent_presence(const ProtobufCFieldDescriptor *field,
+                               const ProtobufCMessage *message)
+{
+    return field->descriptor == &raftogram__v1__presence_change__descriptor &&
+           *(void *const *)json_member(message, field->offset) == NULL;
 }
 
 /* The same for a channel, unless its permissions were asked for: then even an empty list has
@@ -328,8 +344,8 @@ static void encode_message(const struct encoder *encoder, const ProtobufCMessage
     bool is_first = written == 0;
     for (unsigned i = written; i < descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &descriptor->fields[i];
-        if (is_other_oneof_member(field, message) || is_empty_buttons(field, message) ||
-            is_absent_permissions(field, message)) {
+        if (is_other_oneof_member(field, message) || is_omitted_list(field, message) ||
+            is_absent_presence(field, message) || is_absent_permissions(field, message)) {
             continue;
         }
         append_name(encoder->out, field->name, encoder->names == JSON_NAMES_CAMEL, is_first);

@@ -1,4 +1,4 @@
-/* Encodes and decodes the buttons, subject and interaction of a message. */
+/* Encodes and decodes the buttons, subject, interaction and metadata of a message. */
 #include "store/message_extras.h"
 
 #include "base/bytes_reader.h"
@@ -56,6 +56,15 @@ void message_extras_encode(const struct message_extras *extras, struct buf *out)
         put_text(out, button->value);
     }
     put_rich_parts(extras, out);
+    message_extras_add_metadata(out, extras->metadata);
+}
+
+void message_extras_add_metadata(struct buf *encoded, struct bytes metadata)
+{
+    if (metadata.size > 0) {
+        buf_append_byte(encoded, EXTRA_METADATA);
+        buf_append(encoded, metadata.data, metadata.size);
+    }
 }
 
 static const char *take_text(struct bytes_reader *reader)
@@ -116,6 +125,12 @@ static void take_rich_parts(struct bytes_reader *reader, struct message_extras *
     }
     out->layout =
         !out->has_interaction && take_tag(reader, EXTRA_LAYOUT) ? take_text(reader) : NULL;
+    out->metadata = (struct bytes){0};
+    if (!out->has_interaction && take_tag(reader, EXTRA_METADATA)) {
+        const size_t size = bytes_reader_left(reader);
+        out->metadata = (struct bytes){bytes_reader_take(reader, size), size};
+        reader->failed |= size == 0 || size > MESSAGE_METADATA_BYTES_MAX;
+    }
 }
 
 bool message_extras_decode(struct bytes data, struct message_extras *out)
@@ -143,4 +158,11 @@ bool message_extras_are_valid(struct bytes data)
 {
     struct message_extras extras;
     return message_extras_decode(data, &extras);
+}
+
+struct bytes message_extras_metadata(struct bytes data)
+{
+    struct message_extras extras;
+    return data.size > 0 && message_extras_decode(data, &extras) ? extras.metadata
+                                                                 : (struct bytes){0};
 }

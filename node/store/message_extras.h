@@ -1,5 +1,5 @@
 /* What apps add to a message, as commands and rows hold it: a bot's buttons, the channel that its
- * private answer is about, or a person's interaction.
+ * private answer is about, a person's interaction, or an application's metadata.
  *
  * The parts follow one another, each a letter and texts that end with a 0 byte:
  *
@@ -14,6 +14,10 @@
  *     's' u8 enum stream_part                                 without 'i'
  *     'l' layout                                              without 'i'
  *
+ * From format 14 on, a row may end with one more. Commands have it as an option instead.
+ *
+ *     'm' metadata (chat/metadata/metadata.h), up to the end  without 'i'
+ *
  * What is read from it are views. */
 #ifndef RAFTOGRAM_STORE_MESSAGE_EXTRAS_H
 #define RAFTOGRAM_STORE_MESSAGE_EXTRAS_H
@@ -23,6 +27,7 @@
 #define MESSAGE_BUTTONS_MAX 25
 #define MESSAGE_PLAIN_EXTRAS_BYTES_MAX (256u << 10) /* without rich parts */
 #define MESSAGE_LAYOUT_BYTES_MAX (256u << 10)
+#define MESSAGE_METADATA_BYTES_MAX 4160
 #define MESSAGE_EXTRAS_BYTES_MAX (MESSAGE_PLAIN_EXTRAS_BYTES_MAX + MESSAGE_LAYOUT_BYTES_MAX)
 
 enum message_extra_tag {
@@ -33,6 +38,7 @@ enum message_extra_tag {
     EXTRA_DETAILS = 'd',
     EXTRA_STREAM = 's',
     EXTRA_LAYOUT = 'l',
+    EXTRA_METADATA = 'm',
 };
 enum stream_part { STREAM_PART_NONE, STREAM_PART_START, STREAM_PART_END };
 enum button_style { BUTTON_PLAIN, BUTTON_PRIMARY, BUTTON_DANGER };
@@ -65,18 +71,25 @@ struct message_extras {
     uint64_t thread_sequence; /* of an aside: the thread that it is about; 0: none */
     uint8_t stream_part;      /* enum stream_part */
     const char *layout;       /* JSON; NULL: none */
+    struct bytes metadata;
 };
 
 static inline bool message_extras_are_rich(const struct message_extras *extras)
 {
     return extras->thread_sequence != 0 || extras->interaction.type != NULL ||
-           extras->stream_part != STREAM_PART_NONE || extras->layout != NULL;
+           extras->stream_part != STREAM_PART_NONE || extras->layout != NULL ||
+           extras->metadata.size > 0;
 }
 
 void message_extras_encode(const struct message_extras *extras, struct buf *out);
 /* Accepts empty data. Returns false if it is malformed. */
 bool message_extras_decode(struct bytes data, struct message_extras *out);
 bool message_extras_are_valid(struct bytes data);
+
+/* Returns an empty view if they have none. */
+struct bytes message_extras_metadata(struct bytes data);
+/* Appends it, unless it is empty, to encoded extras that have none. */
+void message_extras_add_metadata(struct buf *encoded, struct bytes metadata);
 
 static inline bool message_extras_begin_with(struct bytes data, enum message_extra_tag tag)
 {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Team, bearer, outcomeOf } from '../integration/lib/accounts.mjs';
 import { until } from '../integration/lib/cluster.mjs';
+import { HookReceiver } from '../integration/lib/hook_receiver.mjs';
 import { saveSecret } from '../integration/lib/logins.mjs';
 import {
   lastRelease,
@@ -155,7 +156,13 @@ test(`the leader refuses to finalize beside a replica of ${release.name}`, async
 });
 
 test(`the methods of a new format are refused beside ${release.name}, and work after finalize`, async (t) => {
-  const team = await Team.create({ size: 3 });
+  const receiver = await HookReceiver.start();
+  t.after(() => receiver.close());
+  const team = await Team.create({
+    size: 3,
+    auth: '    staff: {conversations: [create, access]}',
+    extra: `webhooks: {allowed_hosts: ["${receiver.host}"]}`,
+  });
   t.after(() => team.destroy());
   const { cluster } = team;
   const [upgraded, ...old] = cluster.nodes;
@@ -164,10 +171,18 @@ test(`the methods of a new format are refused beside ${release.name}, and work a
   await team.call(team.root, 'SetHold', { holdId: 'case', userIds: ['root'] });
   const { sequence } = await team.call(team.root, 'SendMessage', { channelId: 'a', payload: btoa('first') });
   const edit = { channelId: 'a', kind: 'EDIT', targetSequence: sequence, payload: btoa('second') };
+  await team.call(team.root, 'SetRoles', { userId: 'root', roles: ['admin', 'staff'] });
+  const { channel } = await team.call(team.root, 'CreatePrivateChannel', {});
+  const metadata = { order: '4711' };
   const calls = Object.entries({
     GetHold: { holdId: 'case' },
     Export: { format: 'html' },
     SendMessage: { ...edit, erasesEarlier: true },
+    SendMessages: { messages: [{ channelId: 'a', metadata }] },
+    ScheduleMessage: { message: { channelId: 'a', metadata }, sendUnixMs: Date.now() + 86_400_000 },
+    CreatePrivateChannel: { metadata, sharesReads: true },
+    SetChannelMetadata: { channelId: channel.channelId, metadata },
+    CreateOutgoingHook: { allConversations: true, name: 'shop', url: receiver.origin },
   });
   const assertAll = async (outcome) => {
     for (const [method, request] of calls)

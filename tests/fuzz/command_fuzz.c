@@ -5,6 +5,8 @@
 #include "chat/files/file.h"
 #include "chat/hooks/hook.h"
 #include "chat/import/import.h"
+#include "chat/metadata/metadata.h"
+#include "chat/metadata/metadata_change.h"
 #include "chat/push/push.h"
 #include "replicas.h"
 
@@ -71,6 +73,24 @@ static void fuzz_import_changes(const struct command *command)
     }
     CHECK(encoded.size + rest.size == command->payload.size);
     buf_finish(&encoded);
+}
+
+/* A merge gives valid metadata, and repeating it changes nothing. */
+static void fuzz_metadata_change(struct bytes value)
+{
+    static const char current[] = "a\0one\0m\0two";
+    struct metadata_change change;
+    SCOPED(buf) encoded = {}, merged = {}, again = {};
+    if (metadata_change_decode(value, &change) != 0) {
+        return;
+    }
+    metadata_change_encode(&change, &encoded);
+    CHECK(bytes_equal(buf_bytes(&encoded), value));
+    if (metadata_merge((struct bytes){current, sizeof(current)}, change.entries, &merged)) {
+        CHECK(metadata_is_valid(buf_bytes(&merged)));
+        CHECK(metadata_merge(buf_bytes(&merged), change.entries, &again));
+        CHECK(bytes_equal(buf_bytes(&again), buf_bytes(&merged)));
+    }
 }
 
 static void apply_entry(struct replicas *replicas, const struct command *command)
@@ -157,6 +177,7 @@ static void fuzz_command(struct bytes input, struct buf *encoded)
     fuzz_file_change(command.value);
     fuzz_hook_change(command.value, command.payload);
     fuzz_import_changes(&command);
+    fuzz_metadata_change(command.value);
     if (command.kind == COMMAND_IMPORT_CHANNEL || command.kind == COMMAND_IMPORT_MESSAGES) {
         fuzz_import(&command);
     }

@@ -13,6 +13,7 @@
 #include "chat/messages/records.h"
 #include "cluster/backup_files.h"
 #include "import/read/reader.h"
+#include "store/message_extras.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -384,7 +385,10 @@ static void add_message(struct channel_reader *reader, struct message *message)
         reader_note(reader->source, "messages that no longer show that they were edited",
                     label(message, example));
     }
-    if (current->extras_size > 0 || message_is_aside(message)) {
+    const struct bytes extras = message_extras(current);
+    added.metadata = message_extras_metadata(extras);
+    if ((extras.size > 0 && !message_extras_begin_with(extras, EXTRA_METADATA)) ||
+        message_is_aside(message)) {
         reader_note(
             reader->source,
             "messages with blocks or buttons, interactions and private answers, of which only the "
@@ -400,10 +404,10 @@ static void add_message(struct channel_reader *reader, struct message *message)
     }
     added.mentions = mentions;
     buf_append(reader_text(reader->source), message_payload(current).data, current->payload_size);
-    message_unref(current);
     add_reactions(reader, message);
     add_files(reader, message);
     (void)reader_add_message(reader->source, &added);
+    message_unref(current);
 }
 
 static void read_messages(struct channel_reader *reader)

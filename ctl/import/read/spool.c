@@ -188,6 +188,8 @@ static size_t encode(struct source *source, const struct reader_message *message
     for (size_t i = 0; i < message->mention_count; i++) {
         buf_append_u32(row, (uint32_t)message->mentions[i]->index);
     }
+    buf_append_u32(row, (uint32_t)message->metadata.size);
+    buf_append(row, message->metadata.data, message->metadata.size);
     const size_t start = row->size;
     if (message->is_verbatim) {
         buf_append(row, spool->text.data, spool->text.size);
@@ -261,7 +263,7 @@ int64_t reader_add_message(struct source *source, const struct reader_message *m
     } else if (message->conversation != NULL) {
         const size_t text_bytes = encode(source, message);
         reader_check_memory(source, !is_out_of_memory(spool));
-        if (text_bytes == 0 && spool->file_count == 0) {
+        if (text_bytes == 0 && spool->file_count == 0 && message->metadata.size == 0) {
             reader_skip(source, "messages without text or files", "");
         } else if (source->failure == 0) {
             id = insert(source, message);
@@ -329,6 +331,8 @@ static uint32_t decode(struct source *source, struct bytes contents)
     for (size_t i = 0; i < message->mention_count; i++) {
         spool->mentions[i] = reader_person_at(source, take_u32(&row));
     }
+    message->metadata.size = take_u32(&row);
+    message->metadata.data = take(&row, message->metadata.size);
     message->text = (struct bytes){row.at, bytes_reader_left(&row) - 1};
     message->reactions = (const struct source_reaction *)spool->reactions.data;
     message->files = (const struct source_file *)spool->files.data;

@@ -12,6 +12,7 @@ typedef Google__Protobuf__FieldDescriptorProto Field;
 
 #define WITHOUT_NUL "^[^\\x00]*$"
 #define ID_BYTES_MAX 256 /* of ids and keys, as the methods check */
+#define MAP_ENTRIES_MAX 32
 
 /* ---- fields ---- */
 
@@ -93,6 +94,23 @@ static bool is_repeated(const Field *field)
     return field->label == GOOGLE__PROTOBUF__FIELD_DESCRIPTOR_PROTO__LABEL__LABEL_REPEATED;
 }
 
+/* Every map is a `metadata` of strings. */
+static bool is_map(const Field *field)
+{
+    return is_repeated(field) && strcmp(field->name, "metadata") == 0;
+}
+
+static json_t *make_map(bool is_request)
+{
+    if (!is_request) {
+        return json_pack("{s:s,s:{s:s}}", "type", "object", "additionalProperties", "type",
+                         "string");
+    }
+    return json_pack("{s:[s,s],s:i,s:{s:i,s:s},s:{s:s,s:s}}", "type", "object", "null",
+                     "maxProperties", MAP_ENTRIES_MAX, "propertyNames", "minLength", 1, "pattern",
+                     WITHOUT_NUL, "additionalProperties", "type", "string", "pattern", WITHOUT_NUL);
+}
+
 /* The methods refuse an empty id or key, and a long one. */
 static void limit_text(const Field *field, bool is_required, json_t *value)
 {
@@ -122,6 +140,9 @@ static json_t *allow_null(json_t *value)
 static json_t *make_property(json_t *schemas, const Google__Protobuf__FileDescriptorSet *set,
                              const Field *field, bool is_request, bool is_required)
 {
+    if (is_map(field)) {
+        return make_map(is_request);
+    }
     bool is_message = field->type == GOOGLE__PROTOBUF__FIELD_DESCRIPTOR_PROTO__TYPE__TYPE_MESSAGE;
     bool is_string = field->type == GOOGLE__PROTOBUF__FIELD_DESCRIPTOR_PROTO__TYPE__TYPE_STRING;
     json_t *value = make_value(schemas, set, field, is_request);
@@ -157,10 +178,11 @@ static bool is_payload(const Field *field)
     return strcmp(field->name, "payload") == 0;
 }
 
-/* Lists that the encoder leaves out, to keep a released shape. */
-static bool is_optional_list(const Google__Protobuf__DescriptorProto *message, const Field *field)
+/* Fields that the encoder leaves out while they are empty, to keep a released shape. */
+static bool is_optional(const Google__Protobuf__DescriptorProto *message, const Field *field)
 {
-    return strcmp(field->name, "buttons") == 0 ||
+    return strcmp(field->name, "buttons") == 0 || is_map(field) ||
+           (strcmp(message->name, "SubscribeChunk") == 0 && strcmp(field->name, "messages") != 0) ||
            (strcmp(field->name, "permissions") == 0 && strcmp(message->name, "Channel") == 0);
 }
 
@@ -192,7 +214,7 @@ static void add_fields(json_t *schemas, const Google__Protobuf__FileDescriptorSe
                                           "payload", "type", "string"));
         }
         bool is_always_written =
-            !is_payload(field) && !field->has_oneof_index && !is_optional_list(message, field);
+            !is_payload(field) && !field->has_oneof_index && !is_optional(message, field);
         if (is_request ? is_wanted : is_always_written) {
             json_array_append_new(required, json_string(field->json_name));
         }

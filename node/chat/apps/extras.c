@@ -63,7 +63,7 @@ const char *extras_find_error(const struct command *message)
 {
     struct message_extras extras;
     if (!message_extras_decode(message->extras, &extras) || extras.has_interaction ||
-        message_extras_are_rich(&extras) != message->has_rich_extras) {
+        extras.metadata.size > 0 || message_extras_are_rich(&extras) != message->has_rich_extras) {
         return "buttons or about_channel_id is too long or malformed";
     }
     if (extras.layout != NULL &&

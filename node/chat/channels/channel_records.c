@@ -2,6 +2,7 @@
 #include "base/errors.h"
 #include "base/sha256.h"
 #include "chat/channels/conversation.h"
+#include "chat/metadata/metadata.h"
 #include "chat/records/checker.h"
 #include "chat/records/checking.h"
 
@@ -18,6 +19,7 @@ static const struct record_field conversation_fields[] = {
     RECORD_FIELD(conversation, posters, CONVERSATION_LIST_BYTES(CONVERSATION_POSTERS_MAX),
                  MEANS_NAMES),
     RECORD_FIELD(conversation, former_id, STORE_ID_BYTES_MAX, MEANS_TEXT),
+    RECORD_FIELD(conversation, metadata, METADATA_BYTES_MAX, MEANS_METADATA),
 };
 
 static bool is_conversation(const void *value)
@@ -95,8 +97,8 @@ const struct record_type conversation_record = {
     .name = "conversation",
     .format = 6,
     .key = {KEY_TAG("pc"), KEY_LIFE},
-    .value = {VALUE_STRUCT(conversation, conversation_fields), .optional_count = 3,
-              .later_count = 3, .is_valid = is_conversation},
+    .value = {VALUE_STRUCT(conversation, conversation_fields), .optional_count = 4,
+              .later_count = 4, .latest_counts = {1}, .is_valid = is_conversation},
     .on_export = EXPORTED,
     .if_lost = "left out with the topic, the policy and the owner; the channel is archived unless "
                "it is direct, and new members of a private one see no history: set these again",

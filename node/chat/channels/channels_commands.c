@@ -2,6 +2,7 @@
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_members.h"
 #include "chat/command_fields.h"
+#include "chat/metadata/metadata.h"
 
 /* ---- checks ---- */
 
@@ -63,6 +64,10 @@ static enum command_fault check_private(const struct command *command, uint32_t 
     }
     if (!command_is_text(command->value, CONVERSATION_TOPIC_BYTES_MAX)) {
         return COMMAND_FAULT_TOPIC;
+    }
+    if (!metadata_is_valid(command->metadata) ||
+        (is_direct && (command->metadata.size > 0 || command->shares_reads))) {
+        return COMMAND_FAULT_METADATA;
     }
     return is_member_list(command->payload,
                           is_direct ? CONVERSATION_DIRECT_MAX : CONVERSATION_ADDED_MAX + 1,

@@ -3,13 +3,15 @@
 
 #include "base/check.h"
 #include "base/sha256.h"
+#include "chat/metadata/metadata.h"
 #include "store/store.h"
 
 #include <string.h>
 
-static_assert(CONVERSATION_TOPIC_BYTES_MAX +
-                      CONVERSATION_LIST_BYTES(CONVERSATION_DIRECT_MAX + CONVERSATION_POSTERS_MAX) +
-                      STORE_ID_BYTES_MAX + 128 <=
+/* A direct channel has several `people`, but no posters. */
+static_assert(CONVERSATION_TOPIC_BYTES_MAX + METADATA_BYTES_MAX +
+                      CONVERSATION_LIST_BYTES(1 + CONVERSATION_POSTERS_MAX) + STORE_ID_BYTES_MAX +
+                      128 <=
                   CONVERSATION_BYTES_MAX,
               "the largest record fits");
 

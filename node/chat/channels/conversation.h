@@ -55,7 +55,6 @@ enum conversation_flag {
     CONVERSATION_HAS_GUESTS = 1 << 7,            /* see guests/guest.h */
     CONVERSATION_SHARES_READS = 1 << 8,          /* its members see each other's read marks */
     CONVERSATION_HAS_END_USERS = 1 << 9,         /* it stays set after the last one has left */
-    CONVERSATION_HAS_METADATA = 1 << 10,         /* see metadata/metadata.h */
 };
 
 static inline bool conversation_is_key_or_none(struct bytes key)
@@ -78,6 +77,7 @@ struct conversation {
     uint64_t rules;         /* enum policy_rule (policy/policy.h); 0: it has no policy */
     struct bytes posters;   /* a list */
     struct bytes former_id; /* of a channel that was made private */
+    struct bytes metadata;  /* metadata/metadata.h; only of a private one that is not direct */
 };
 /* Without one, a channel is public and has no topic. */
 RECORD_TYPE(conversation_record, struct conversation, uint64_t life);

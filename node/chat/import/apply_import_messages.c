@@ -8,6 +8,7 @@
 #include "chat/import/apply_target.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
+#include "store/message_extras.h"
 
 struct step {
     struct record_access records;
@@ -99,7 +100,11 @@ static enum import_outcome add_message(struct step *step, const struct import_me
     const int64_t own_ms = (int64_t)message->time_ms < command->timestamp_ms
                                ? (int64_t)message->time_ms
                                : command->timestamp_ms;
+    SCOPED(buf) extras = {};
+    message_extras_add_metadata(&extras, message->metadata);
+    records_fail(&step->records, buf_failed(&extras) ? ERR_NOMEM : 0);
     struct command entry = {.kind = COMMAND_SEND_MESSAGE,
+                            .extras = buf_bytes(&extras),
                             .timestamp_ms = own_ms > earliest_ms ? own_ms : earliest_ms,
                             .author_id = message->author_id,
                             .client_message_id = message->id,
@@ -280,7 +285,7 @@ int apply_import_messages(struct chat *chat, const struct command *command,
 {
     struct step step = {.records = {.chat = chat, .now_ms = (uint64_t)command->timestamp_ms},
                         .command = command};
-    if (!import_batch_is_valid(command->payload)) {
+    if (!import_batch_is_valid(command->payload, command->has_metadata)) {
         out->outcome = COMMAND_REFUSED;
         return 0;
     }

@@ -5,6 +5,7 @@
 #include "base/sha256.h"
 #include "chat/attention/mention_list.h"
 #include "chat/command.h"
+#include "chat/metadata/metadata.h"
 #include "chat/record_codec.h"
 
 #include <string.h>
@@ -131,7 +132,10 @@ static const struct record_field message_fields[] = {
     RECORD_BYTES(import_message, mentions, 1 + MESSAGE_MENTIONS_BYTES_MAX),
     RECORD_BYTES(import_message, file_ids, (size_t)MESSAGE_FILES_MAX *FILE_ID_BYTES),
     RECORD_BYTES(import_message, reactions, IMPORT_BATCH_BYTES_MAX),
+    RECORD_BYTES(import_message, metadata, METADATA_BYTES_MAX),
 };
+
+constexpr size_t REQUIRED_FIELDS = RECORD_COUNT(message_fields) - 1;
 
 bool import_message_is_valid(const struct import_message *message)
 {
@@ -143,17 +147,26 @@ bool import_message_is_valid(const struct import_message *message)
     }
     return is_id(message->id) && (message->parent_id.size == 0 || is_id(message->parent_id)) &&
            is_author(message->author_id) && message->time_ms > 0 && message->time_ms <= INT64_MAX &&
-           message->flags < IMPORT_PINNED << 1 && mention_list_is_valid(message->mentions, 1);
+           message->flags < IMPORT_PINNED << 1 && mention_list_is_valid(message->mentions, 1) &&
+           metadata_is_valid(message->metadata);
 }
 
 void import_message_add(struct buf *batch, const struct import_message *message)
 {
     const size_t begin = batch->size;
     buf_append_u32(batch, 0);
-    record_encode(message_fields, RECORD_COUNT(message_fields), message, batch);
+    record_encode(message_fields, REQUIRED_FIELDS + (message->metadata.size > 0), message, batch);
     if (!buf_failed(batch)) {
         store_u32(batch->data + begin, (uint32_t)(batch->size - begin - sizeof(uint32_t)));
     }
+}
+
+static bool decode_message(struct bytes encoded, struct import_message *out)
+{
+    out->metadata = (struct bytes){0};
+    return record_decode(message_fields, REQUIRED_FIELDS, encoded, out) == 0 ||
+           (record_decode(message_fields, RECORD_COUNT(message_fields), encoded, out) == 0 &&
+            out->metadata.size > 0);
 }
 
 bool import_message_next(struct bytes *batch, struct import_message *out)
@@ -164,15 +177,14 @@ bool import_message_next(struct bytes *batch, struct import_message *out)
     const uint8_t *at = (const uint8_t *)batch->data + sizeof(uint32_t);
     const size_t left = batch->size - sizeof(uint32_t);
     const size_t size = load_u32(batch->data);
-    if (size > left || record_decode(message_fields, RECORD_COUNT(message_fields),
-                                     (struct bytes){at, size}, out) != 0) {
+    if (size > left || !decode_message((struct bytes){at, size}, out)) {
         return false;
     }
     *batch = (struct bytes){at + size, left - size};
     return true;
 }
 
-bool import_batch_is_valid(struct bytes batch)
+bool import_batch_is_valid(struct bytes batch, bool may_have_metadata)
 {
     size_t messages = 0;
     size_t reactions = 0;
@@ -185,7 +197,7 @@ bool import_batch_is_valid(struct bytes batch)
             }
         }
         if (message.reactions.size > 0 || !import_message_is_valid(&message) ||
-            ++messages > IMPORT_MESSAGES_MAX) {
+            (message.metadata.size > 0 && !may_have_metadata) || ++messages > IMPORT_MESSAGES_MAX) {
             return false;
         }
     }

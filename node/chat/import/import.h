@@ -143,12 +143,14 @@ struct import_message {
     struct bytes mentions;  /* one entry (attention/mention_list.h) */
     struct bytes file_ids;  /* FILE_ID_BYTES each */
     struct bytes reactions; /* a list: each author, then the emoji */
+    struct bytes metadata;  /* metadata/metadata.h; not encoded if it is empty */
 };
 bool import_message_is_valid(const struct import_message *message);
 void import_message_add(struct buf *batch, const struct import_message *message);
 /* Takes the next one from the front. Returns false at the end, and if it is malformed. */
 bool import_message_next(struct bytes *batch, struct import_message *out);
-bool import_batch_is_valid(struct bytes batch);
+/* `may_have_metadata` is the option has_metadata of its command. */
+bool import_batch_is_valid(struct bytes batch, bool may_have_metadata);
 /* Estimates how many rows of the store the batch adds. */
 size_t import_batch_rows(struct bytes batch);
 

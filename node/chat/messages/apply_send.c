@@ -10,6 +10,7 @@
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
 #include "chat/messages/apply_rewrite.h"
+#include "chat/metadata/apply_metadata.h"
 #include "chat/policy/apply_rules.h"
 #include "chat/streams/apply_log.h"
 
@@ -35,14 +36,18 @@ static int append_checked(struct chat *chat, struct overlay_channel *channel,
     struct buf mentions = {0};
     struct buf files = {0};
     struct buf extras = {0};
+    struct buf with_metadata = {0};
     int rc = 0;
-    if (target != NULL || command->extras.size > 0 ||
+    if (target != NULL || command->extras.size > 0 || command->metadata.size > 0 ||
         mention_list_names_anybody(command->mentions)) {
         placed = *command;
         command = &placed;
         rc = streams_note_message(chat, channel, &placed, target, &extras, outcome);
         if (rc == 0 && (target != NULL || mention_list_names_anybody(placed.mentions))) {
             rc = attention_note_message(chat, channel, &placed, target, &mentions, outcome);
+        }
+        if (rc == 0 && *outcome == COMMAND_OK) {
+            rc = apply_attach_metadata(&placed, &with_metadata, outcome);
         }
     }
     if (rc == 0 && *outcome == COMMAND_OK && command->file_ids.size > 0) {
@@ -58,6 +63,7 @@ static int append_checked(struct chat *chat, struct overlay_channel *channel,
     buf_finish(&mentions);
     buf_finish(&files);
     buf_finish(&extras);
+    buf_finish(&with_metadata);
     return rc;
 }
 
@@ -102,10 +108,10 @@ static int refuse_inherited(struct chat *chat, const struct overlay_channel *cha
 
 /* Sets `out` to the sequence: that of an earlier message with the same client id, or a new one.
  * Nothing is stored unless `*outcome` is COMMAND_OK. */
-static int store_message(struct chat *chat, struct overlay_channel *channel,
-                         const uint8_t sender[ACCOUNT_KEY_BYTES], const struct command *command,
-                         const struct client_id_digest *client_id, struct command_item *out,
-                         enum command_outcome *outcome)
+static int store_complete(struct chat *chat, struct overlay_channel *channel,
+                          const uint8_t sender[ACCOUNT_KEY_BYTES], const struct command *command,
+                          const struct client_id_digest *client_id, struct command_item *out,
+                          enum command_outcome *outcome)
 {
     int64_t now_ms = apply_time_in(channel, command);
     out->deduplicated = false;
@@ -145,6 +151,21 @@ static int store_message(struct chat *chat, struct overlay_channel *channel,
     *out = (struct command_item){repeated != 0 ? repeated : channel->state.last_sequence,
                                  .deduplicated = repeated != 0};
     return rc;
+}
+
+/* The same for any message: an edit first gets the metadata that it keeps. */
+static int store_message(struct chat *chat, struct overlay_channel *channel,
+                         const uint8_t sender[ACCOUNT_KEY_BYTES], const struct command *command,
+                         const struct client_id_digest *client_id, struct command_item *out,
+                         enum command_outcome *outcome)
+{
+    if (command->message_kind != MESSAGE_EDIT) {
+        return store_complete(chat, channel, sender, command, client_id, out, outcome);
+    }
+    struct command edit = *command;
+    SCOPED(buf) metadata = {};
+    const int rc = apply_inherit_metadata(chat, channel, &edit, &metadata);
+    return rc == 0 ? store_complete(chat, channel, sender, &edit, client_id, out, outcome) : rc;
 }
 
 /* As apply_find_access(). Sets `*may_moderate` in a private channel, unless it is NULL. */
@@ -197,9 +218,14 @@ int apply_force_edit(struct chat *chat, struct overlay_channel *channel, const s
     const struct client_id_digest no_client_id = {0};
     struct message *target = NULL;
     uint64_t repeated;
-    int rc = apply_prepare_kind(chat, channel, edit, outcome, &repeated, &target);
+    struct command complete = *edit;
+    SCOPED(buf) metadata = {};
+    int rc = apply_inherit_metadata(chat, channel, &complete, &metadata);
+    if (rc == 0) {
+        rc = apply_prepare_kind(chat, channel, &complete, outcome, &repeated, &target);
+    }
     if (rc == 0 && *outcome == COMMAND_OK) {
-        rc = append_checked(chat, channel, edit->guard.subject, edit, target, &no_client_id,
+        rc = append_checked(chat, channel, edit->guard.subject, &complete, target, &no_client_id,
                             outcome);
     }
     message_unref(target);

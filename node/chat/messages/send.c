@@ -5,6 +5,7 @@
 #include "chat/attention/mention_list.h"
 #include "chat/command_fields.h"
 #include "chat/command_options.h"
+#include "chat/metadata/metadata.h"
 
 static inline int take_message(struct bytes_reader *reader, bool may_have_options,
                                struct command *out, uint8_t *format)
@@ -40,6 +41,7 @@ int command_take_messages(struct bytes_reader *reader, bool may_have_options, st
         command.erases_earlier |= message.erases_earlier;
         command.about_reach |= message.about_reach;
         command.extras = message.extras.size > 0 ? message.extras : command.extras;
+        command.metadata = message.metadata.size > 0 ? message.metadata : command.metadata;
         command.thread |= message.thread;
         command.file_ids = message.file_ids.size > 0 ? message.file_ids : command.file_ids;
         if (rc != 0 || command.message_count == COMMAND_MESSAGES_MAX) {
@@ -123,6 +125,14 @@ enum command_fault command_check_message(const struct command *command, uint32_t
     }
     if (command->extras.size > 0 && extras_find_error(command) != NULL) {
         return COMMAND_FAULT_EXTRAS;
+    }
+    if (command->metadata.size > 0) {
+        if (command->message_kind > MESSAGE_EDIT || !metadata_is_valid(command->metadata)) {
+            return COMMAND_FAULT_METADATA;
+        }
+        if (size + command->metadata.size > COMMAND_PAYLOAD_BYTES_MAX) {
+            return COMMAND_FAULT_PAYLOAD_TOO_LARGE;
+        }
     }
     if ((command->replaced_sequence != 0 || command->erases_earlier) &&
         command->message_kind != MESSAGE_EDIT) {

@@ -6,6 +6,7 @@
 #include "chat/files/apply_files.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_send.h"
+#include "chat/metadata/metadata.h"
 
 #include <string.h>
 
@@ -199,9 +200,11 @@ int apply_scheduled(struct chat *chat, const struct command *command, struct com
         .subject = command->guard.subject,
     };
     out->outcome = COMMAND_REFUSED;
-    if (scheduled_change_decode(command->value, &step.change) != 0) {
+    if (scheduled_change_decode(command->value, &step.change) != 0 ||
+        !metadata_is_valid(command->metadata)) {
         return 0;
     }
+    step.change.content.metadata = command->metadata;
     if (step.change.added.user_id.size == 0) {
         out->outcome = change_list(&step);
     } else if (is_by_author(&step)) {

@@ -18,7 +18,7 @@
 #define SCHEDULED_AHEAD_MS_MAX (366 * SCHEDULED_DAY_MS)
 #define SCHEDULED_LATE_MS_MAX UINT64_C(3600000)
 #define SCHEDULED_HEAD_BYTES_MAX 4096
-/* Of a payload and its extras. A command must have space for the rest. */
+/* Of a payload, extras and metadata. A command must have space for the rest. */
 #define SCHEDULED_CONTENT_BYTES_MAX (COMMAND_PAYLOAD_BYTES_MAX - 2 * SCHEDULED_HEAD_BYTES_MAX)
 #define SCHEDULED_FAILURE_BYTES_MAX 32
 #define SCHEDULED_SEED_BYTES 16
@@ -55,6 +55,7 @@ RECORD_TYPE(scheduled_record, struct scheduled, const uint8_t subject[ACCOUNT_KE
 struct scheduled_content {
     struct bytes payload;
     struct bytes extras;
+    struct bytes metadata; /* a command has it as an option, not in its value */
 };
 RECORD_TYPE(scheduled_content_record, struct scheduled_content,
             const uint8_t subject[ACCOUNT_KEY_BYTES], uint64_t id);

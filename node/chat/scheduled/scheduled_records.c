@@ -1,6 +1,7 @@
 /* The records of scheduled messages. */
 #include "chat/attention/mention_list.h"
 #include "chat/files/file.h"
+#include "chat/metadata/metadata.h"
 #include "chat/records/checking.h"
 #include "chat/scheduled/scheduled.h"
 #include "store/message_extras.h"
@@ -78,18 +79,21 @@ const struct record_type scheduled_record = {
 static const struct record_field content_fields[] = {
     RECORD_BYTES(scheduled_content, payload, SCHEDULED_CONTENT_BYTES_MAX),
     RECORD_INTERNAL(scheduled_content, extras, MESSAGE_EXTRAS_BYTES_MAX),
+    RECORD_FIELD(scheduled_content, metadata, METADATA_BYTES_MAX, MEANS_METADATA),
 };
 
 static bool is_content(const void *value)
 {
-    return message_extras_are_valid(((const struct scheduled_content *)value)->extras);
+    const struct scheduled_content *content = value;
+    return message_extras_are_valid(content->extras) && metadata_is_valid(content->metadata);
 }
 
 const struct record_type scheduled_content_record = {
     .name = "scheduled content",
     .format = 12,
     .key = {KEY_TAG("Lc"), KEY_SCHEDULED},
-    .value = {VALUE_STRUCT(scheduled_content, content_fields), .is_valid = is_content},
+    .value = {VALUE_STRUCT(scheduled_content, content_fields), .optional_count = 1,
+              .is_valid = is_content},
     .on_export = EXPORTED,
     .if_lost = IF_LOST,
     .on_erasure = POLICY_REMOVED,

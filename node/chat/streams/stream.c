@@ -98,7 +98,8 @@ static bool is_valid(const struct stream_change *change)
     return command_is_text(change->client_id, COMMAND_ID_BYTES_MAX) &&
            mention_list_is_valid(change->mentions, 1) &&
            stream_part_of(change->extras) == STREAM_PART_END &&
-           !message_extras_are_of_aside(change->extras);
+           !message_extras_are_of_aside(change->extras) &&
+           message_extras_metadata(change->extras).size == 0;
 }
 
 int stream_change_decode(struct bytes value, struct stream_change *out)

@@ -1,12 +1,15 @@
 /* Rows of channels and of unread messages. */
 #include "dispatch/subscriptions/channel_rows.h"
 
+#include "auth/guest.h"
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/messages/records.h"
+#include "chat/metadata/metadata_map.h"
 #include "chat/policy/policy.h"
+#include "dispatch/access/adding.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/retention_echo.h"
 
@@ -15,6 +18,7 @@
 
 #define CHANNEL_ROW_BYTES 120 /* of a Channel, besides its texts */
 #define PERMISSION_BYTES 16
+#define METADATA_ENTRY_BYTES 8
 
 struct store_retention channel_retention_of(const Raftogram__V1__Retention *retention)
 {
@@ -117,18 +121,60 @@ static int fill_policy(const struct conversation *conversation, struct channel_r
     return 0;
 }
 
+static bool sees_metadata(const struct channel_viewer *viewer)
+{
+    return viewer != NULL && viewer->view->principal != NULL &&
+           !principal_is_guest(viewer->view->principal);
+}
+
+static int fill_metadata(struct bytes metadata, struct channel_row *row)
+{
+    const size_t map_bytes = metadata_map_size(metadata);
+    char *space = row->metadata = malloc(map_bytes + metadata.size);
+    if (space == NULL) {
+        return ERR_NOMEM;
+    }
+    metadata.data = memcpy(space + map_bytes, metadata.data, metadata.size);
+    metadata_map_fill(metadata, space, &row->channel.base);
+    row->bytes += metadata.size + row->channel.n_metadata * METADATA_ENTRY_BYTES;
+    return 0;
+}
+
+static void fill_flags(uint64_t flags, Raftogram__V1__Channel *channel)
+{
+    channel->is_private = (flags & CONVERSATION_IS_PRIVATE) != 0;
+    channel->is_direct = (flags & CONVERSATION_IS_DIRECT) != 0;
+    channel->is_default = (flags & CONVERSATION_IS_DEFAULT) != 0;
+    channel->is_archived = (flags & CONVERSATION_IS_ARCHIVED) != 0;
+    if ((flags & CONVERSATION_HAS_GUESTS) != 0) {
+        channel->guests_case = RAFTOGRAM__V1__CHANNEL__GUESTS_HAS_GUESTS;
+        channel->has_guests = true;
+    }
+    if ((flags & CONVERSATION_SHARES_READS) != 0) {
+        channel->receipts_case = RAFTOGRAM__V1__CHANNEL__RECEIPTS_SHARES_READS;
+        channel->shares_reads = true;
+    }
+    if ((flags & CONVERSATION_HAS_END_USERS) != 0) {
+        channel->end_users_case = RAFTOGRAM__V1__CHANNEL__END_USERS_HAS_END_USERS;
+        channel->has_end_users = true;
+    }
+}
+
 static void fill_caller(const struct channel_info *info, const struct conversation *conversation,
                         const struct channel_viewer *viewer, struct channel_row *row)
 {
     Raftogram__V1__Channel *channel = &row->channel;
     struct channel_facts facts = {0};
-    const struct caller_facts caller =
+    struct caller_facts caller =
         channel_access_describe_in(viewer->view, info, conversation, &facts);
     if (channel->policy != NULL && channel_allows(&facts, &caller, CHANNEL_MANAGE)) {
         channel->manager_case = RAFTOGRAM__V1__CHANNEL__MANAGER_IS_MANAGER;
         channel->is_manager = true;
     }
     if (viewer->wants_permissions) {
+        if (facts.is_private && !caller.is_owner) {
+            adding_describe(viewer->view, &caller);
+        }
         channel->n_permissions = channel_list_permissions(&facts, &caller, row->permissions);
         channel->permissions = (char **)unconst((const void *)row->permissions);
         row->bytes += channel->n_permissions * PERMISSION_BYTES;
@@ -152,23 +198,23 @@ static int fill_row(const struct channel_info *info, struct bytes record,
     channel->first_sequence = info->first_sequence;
     channel->stored_bytes = info->stored_bytes;
     channel->retention = &row->retention;
-    channel->is_private = (conversation.flags & CONVERSATION_IS_PRIVATE) != 0;
-    channel->is_direct = (conversation.flags & CONVERSATION_IS_DIRECT) != 0;
-    channel->is_default = (conversation.flags & CONVERSATION_IS_DEFAULT) != 0;
-    channel->is_archived = (conversation.flags & CONVERSATION_IS_ARCHIVED) != 0;
-    if ((conversation.flags & CONVERSATION_HAS_GUESTS) != 0) {
-        channel->guests_case = RAFTOGRAM__V1__CHANNEL__GUESTS_HAS_GUESTS;
-        channel->has_guests = true;
-    }
+    fill_flags(conversation.flags, channel);
     channel->joined_count = (uint32_t)conversation.member_count;
     channel->member_count = channel->is_private ? channel->joined_count : 0;
     row->texts = NULL;
     row->posters = NULL;
+    row->metadata = NULL;
     row->bytes = strlen(info->id) + strlen(info->name) + CHANNEL_ROW_BYTES;
     rc = conversation.topic.size + conversation.former_id.size + conversation.people.size > 0
              ? fill_texts(&conversation, row)
              : 0;
+    if (viewer != NULL && principal_is_end_user(viewer->view->principal)) {
+        conversation.posters = (struct bytes){0}; /* they may be outside the channel */
+    }
     rc = rc == 0 && conversation.rules != 0 ? fill_policy(&conversation, row) : rc;
+    if (rc == 0 && conversation.metadata.size > 0 && sees_metadata(viewer)) {
+        rc = fill_metadata(conversation.metadata, row);
+    }
     if (rc != 0) {
         channel_row_finish(row);
     } else if (viewer != NULL && (conversation.rules != 0 || viewer->wants_permissions)) {
@@ -216,6 +262,8 @@ void channel_row_finish(struct channel_row *row)
 {
     free((void *)row->posters);
     free(row->texts);
+    free(row->metadata);
+    row->metadata = NULL;
     row->posters = NULL;
     row->texts = NULL;
 }

@@ -19,10 +19,11 @@ struct channel_row {
     const char *permissions[CHANNEL_ACTION_COUNT];
     char **posters; /* and their texts */
     void *texts;    /* the topic and the members */
+    void *metadata; /* its entries and their texts */
     size_t bytes;   /* about what it takes in a response */
 };
 
-/* For whom a row is. */
+/* For whom a row is. Without one, or for a guest, a row has no metadata. */
 struct channel_viewer {
     const struct access_view *view;
     bool wants_permissions;

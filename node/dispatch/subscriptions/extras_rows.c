@@ -1,14 +1,16 @@
-/* Buttons, subjects and interactions as protobuf-c messages. */
+/* Buttons, subjects, interactions and metadata as protobuf-c messages. */
 #include "dispatch/subscriptions/extras_rows.h"
 
 #include "base/unconst.h"
 #include "chat/apps/extras.h"
+#include "chat/metadata/metadata_map.h"
 
 size_t extras_rows_size(const struct message_extras *extras)
 {
-    return extras->has_interaction ? sizeof(Raftogram__V1__Interaction)
-                                   : extras->button_count * (sizeof(Raftogram__V1__Button) +
-                                                             sizeof(Raftogram__V1__Button *));
+    const size_t button_bytes = sizeof(Raftogram__V1__Button) + sizeof(Raftogram__V1__Button *);
+    return extras->has_interaction
+               ? sizeof(Raftogram__V1__Interaction)
+               : extras->button_count * button_bytes + metadata_map_size(extras->metadata);
 }
 
 static void fill_rich_parts(const struct message_extras *extras, Raftogram__V1__StoredMessage *row)
@@ -74,6 +76,7 @@ void extras_rows_fill(const struct message_extras *extras, void *space,
         button->value = unconst(extras->buttons[i].value);
         button->style = (Raftogram__V1__Button__Style)extras->buttons[i].style;
     }
+    metadata_map_fill(extras->metadata, (void *)(row->buttons + extras->button_count), &row->base);
 }
 
 void extras_rows_take_edit(Raftogram__V1__StoredMessage *row,
@@ -85,5 +88,7 @@ void extras_rows_take_edit(Raftogram__V1__StoredMessage *row,
     row->buttons = edit->buttons;
     row->form_case = edit->form_case;
     row->layout = edit->layout;
+    row->n_metadata = edit->n_metadata;
+    row->metadata = edit->metadata;
     row->streaming_case = RAFTOGRAM__V1__STORED_MESSAGE__STREAMING__NOT_SET;
 }

@@ -136,13 +136,16 @@ static void fill_current(const struct content *content, const struct stored_mess
         extras_rows_take_edit(message, rows->list[1]);
     }
     const struct message *latest = content->edit != NULL ? content->edit : content->original;
-    if (latest->extras_size > text_bytes_max) {
+    const struct bytes extras = message_extras(latest);
+    if (extras.size - message_extras_metadata(extras).size > text_bytes_max) {
         message->n_buttons = 0;
         message->form_case = RAFTOGRAM__V1__STORED_MESSAGE__FORM__NOT_SET;
     }
     if (content->edit != NULL || message->payload.len > text_bytes_max) {
         message->payload.len = 0;
     }
+    out->held_bytes = message_page_bytes(content->original) +
+                      (content->edit != NULL ? message_page_bytes(content->edit) : 0);
     out->bytes =
         message_page_bytes(content->original) - content->original->payload_size +
         message->payload.len + strlen(out->text) + 2 * (size_t)COMMAND_ID_BYTES_MAX +

@@ -6,10 +6,13 @@
 #include "base/unconst.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/attention/join_change.h"
+#include "chat/presence/receipts.h"
+#include "dispatch/access/adding.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/attention/attention.h"
 #include "services/guests/guests.h"
+#include "services/metadata/metadata.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -230,8 +233,17 @@ static bool create_private_prepare(struct work *work)
     if (strlen(request->request_id) > REQUEST_ID_BYTES_MAX) {
         return work_refuse_field(work, "INVALID_FIELD", "request_id must have at most 256 bytes");
     }
+    SCOPED(buf) given = {};
+    SCOPED(buf) metadata = {};
+    if (!metadata_prepare(work, &request->base, &given)) {
+        return false;
+    }
+    (void)metadata_merge((struct bytes){0}, buf_bytes(&given), &metadata); /* drops empty values */
+    work->command.failed |= buf_failed(&metadata);
     struct command command = {
         .name = bytes_of_text(request->name),
+        .metadata = buf_bytes(&metadata),
+        .shares_reads = request->shares_reads != 0,
         .value = bytes_of_text(request->topic),
         .flags = request->history == RAFTOGRAM__V1__HISTORY__ALL ? 0 : CONVERSATION_SINCE_JOIN,
         .has_retention = request->retention != NULL,
@@ -340,6 +352,7 @@ static bool add_members_prepare(struct work *work)
     if (is_public(work, request->channel_id)) {
         return attention_prepare_addition(work);
     }
+    adding_prepare(work);
     struct command command = {.kind = COMMAND_ADD_MEMBERS,
                               .channel_id = bytes_of_text(request->channel_id),
                               .author_id = bytes_of_text(subject_of(work)),
@@ -444,7 +457,7 @@ static void list_members_read(struct work *work)
     SCOPED(arena) arena = {};
     Raftogram__V1__ListChannelMembersResponse response =
         RAFTOGRAM__V1__LIST_CHANNEL_MEMBERS_RESPONSE__INIT;
-    struct conversation conversation;
+    struct conversation conversation = {0};
     int rc = chat_find_conversation(chat, &channel, &work->command);
     if (rc == 0) {
         rc = RECORD_DECODE(conversation_record, buf_bytes(&work->command), &conversation);
@@ -460,6 +473,12 @@ static void list_members_read(struct work *work)
     const size_t limit = work_clamp_limit(request->limit);
     response.has_more = response.n_members > limit;
     response.n_members = response.has_more ? limit : response.n_members;
+    const bool shares_reads = (conversation.flags & CONVERSATION_SHARES_READS) != 0;
+    for (size_t i = 0; shares_reads && rc == 0 && i < response.n_members; i++) {
+        Raftogram__V1__ChannelMember *row = response.members[i];
+        row->receipt_case = RAFTOGRAM__V1__CHANNEL_MEMBER__RECEIPT_READ_SEQUENCE;
+        rc = chat_read_mark(chat, &channel, bytes_of_text(row->user_id), &row->read_sequence);
+    }
     work_respond(work, rc, &response.base);
 }
 

@@ -5,6 +5,7 @@
 #include "base/unconst.h"
 #include "chat/attention/mention_list.h"
 #include "chat/import/import_queries.h"
+#include "chat/metadata/metadata_map.h"
 #include "dispatch/access/channel_access.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_fields.h"
@@ -38,6 +39,8 @@ struct draft {
     struct buf ids;
     struct buf mentions;
     struct buf reactions;
+    struct buf metadata;
+    bool has_metadata; /* in the batch */
 };
 
 static void draft_finish(struct draft *draft)
@@ -46,6 +49,7 @@ static void draft_finish(struct draft *draft)
     buf_finish(&draft->ids);
     buf_finish(&draft->mentions);
     buf_finish(&draft->reactions);
+    buf_finish(&draft->metadata);
 }
 
 static bool take_mentions(struct draft *draft, const Raftogram__V1__Mentioned *given)
@@ -91,6 +95,7 @@ static void add_message(struct draft *draft, const Raftogram__V1__ImportedMessag
         account_list_add(&draft->reactions, bytes_of_text(given->reactions[i]->emoji));
     }
     const bool has_mentions = take_mentions(draft, given->mentioned);
+    const bool has_valid_metadata = metadata_map_read(&given->base, &draft->metadata) == NULL;
     struct import_message message = {
         .id = import_id_bytes(&id),
         .parent_id = is_reply ? import_id_bytes(&parent) : (struct bytes){0},
@@ -101,17 +106,19 @@ static void add_message(struct draft *draft, const Raftogram__V1__ImportedMessag
         .payload = {given->payload.data, given->payload.len},
         .mentions = buf_bytes(&draft->mentions),
         .reactions = buf_bytes(&draft->reactions),
+        .metadata = buf_bytes(&draft->metadata),
     };
     const bool is_valid = take_files(given, file_ids, &message.file_ids) && has_mentions &&
                           is_key(given->source_key) && (!is_reply || is_key(given->parent_key)) &&
-                          import_message_is_valid(&message);
+                          has_valid_metadata && import_message_is_valid(&message);
     if (!is_valid || message.payload.size > draft->payload_bytes_max) {
         message = (struct import_message){.refusal = is_valid ? IMPORT_TOO_LARGE : IMPORT_INVALID,
                                           .file_ids = message.file_ids};
     }
     import_message_add(&draft->batch, &message);
-    draft->batch.failed |=
-        buf_failed(&draft->ids) || buf_failed(&draft->mentions) || buf_failed(&draft->reactions);
+    draft->has_metadata |= message.metadata.size > 0;
+    draft->batch.failed |= buf_failed(&draft->ids) || buf_failed(&draft->mentions) ||
+                           buf_failed(&draft->reactions) || buf_failed(&draft->metadata);
 }
 
 static bool check_batch(struct work *work, const Raftogram__V1__ImportMessagesRequest *request)
@@ -146,7 +153,8 @@ static bool messages_prepare(struct work *work)
     }
     struct command command = {.kind = COMMAND_IMPORT_MESSAGES,
                               .channel_id = bytes_of_text(request->channel_id),
-                              .payload = buf_bytes(&draft.batch)};
+                              .payload = buf_bytes(&draft.batch),
+                              .has_metadata = draft.has_metadata};
     work_name_sender(work, &command);
     work->command.failed = buf_failed(&draft.batch);
     work->request.may_repeat = true;

@@ -12,6 +12,7 @@
 #include "services/messages/extras.h"
 #include "services/messages/layouts.h"
 #include "services/messages/messages.h"
+#include "services/metadata/metadata.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -64,16 +65,34 @@ struct file_ids {
     uint8_t list[MESSAGE_FILES_MAX][FILE_ID_BYTES];
 };
 
-/* Checks the message, and adds its files and extras as views of `ids` and `extras`. False: the call
- * has been ended. */
+struct encoded_parts {
+    struct buf extras;
+    struct buf metadata;
+};
+
+static void encoded_parts_finish(struct encoded_parts *parts)
+{
+    buf_finish(&parts->extras);
+    buf_finish(&parts->metadata);
+}
+
+/* Checks the message, and adds its files, extras and metadata as views of `ids` and `parts`. False:
+ * the call has been ended. */
 static bool complete_message(struct work *work, const Raftogram__V1__SendMessageRequest *request,
-                             struct file_ids *ids, struct buf *extras, struct command *command)
+                             struct file_ids *ids, struct encoded_parts *parts,
+                             struct command *command)
 {
     if (request->n_file_ids > MESSAGE_FILES_MAX) {
         return work_refuse_field(work, "INVALID_FIELD", "a message has at most 10 file_ids");
     }
     command->file_ids = (struct bytes){ids->list, request->n_file_ids * FILE_ID_BYTES};
-    if ((extras_are_given(request) && !extras_prepare(work, request, extras, command)) ||
+    if (request->n_metadata > 0) {
+        if (!metadata_prepare(work, &request->base, &parts->metadata)) {
+            return false;
+        }
+        command->metadata = buf_bytes(&parts->metadata);
+    }
+    if ((extras_are_given(request) && !extras_prepare(work, request, &parts->extras, command)) ||
         !work_refuse_command(work, command)) {
         return false;
     }
@@ -119,11 +138,11 @@ bool messages_prepare_send(struct work *work, const Raftogram__V1__SendMessageRe
     struct command command = command_of_message(work, request);
     struct attention_mentions mentions = {0};
     struct file_ids ids;
-    struct buf extras = {0};
+    SCOPED(encoded_parts) parts = {};
     command.sender_id = sender_of(work, request);
     command.has_reaction_share = has_reaction_share(work, request);
     work->request.may_repeat = request->client_message_id[0] != '\0';
-    bool is_fine = complete_message(work, request, &ids, &extras, &command) &&
+    bool is_fine = complete_message(work, request, &ids, &parts, &command) &&
                    ((work->call->caller.principal == NULL && request->target_sequence == 0 &&
                      request->mentioned == NULL && !request->also_in_channel) ||
                     add_mentions(work, request, &mentions));
@@ -133,7 +152,6 @@ bool messages_prepare_send(struct work *work, const Raftogram__V1__SendMessageRe
                               (uint32_t)deletions_count_edits(work, request);
         is_fine = prepare(work, &command);
     }
-    buf_finish(&extras);
     buf_finish(&mentions.list);
     return is_fine;
 }
@@ -216,15 +234,14 @@ static bool prepare_batch(struct work *work)
         return false;
     }
     work->request.may_repeat = true;
-    struct buf extras = {0};
+    SCOPED(encoded_parts) parts = {};
     struct access_view view = {0};
     for (size_t i = 0; i < request->n_messages; i++) {
         struct command message = command_of_message(work, request->messages[i]);
         work->item = (uint32_t)i;
         struct file_ids ids;
-        if (!complete_message(work, request->messages[i], &ids, &extras, &message)) {
+        if (!complete_message(work, request->messages[i], &ids, &parts, &message)) {
             access_close_view(&view);
-            buf_finish(&extras);
             return false;
         }
         sender_claims_write(work, &view, &message);
@@ -236,7 +253,6 @@ static bool prepare_batch(struct work *work)
         work->request.may_repeat &= message.client_message_id.size > 0;
     }
     access_close_view(&view);
-    buf_finish(&extras);
     command_batch_end(&batch, &guard);
     work->has_item = false;
     return deletions_check_batch(work, request) && work_prepare_encoded(work);

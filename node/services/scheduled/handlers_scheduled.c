@@ -37,7 +37,9 @@ static bool prepare_change(struct work *work, const struct scheduled_change *cha
     enum { ROWS = 16 };
     SCOPED(buf) value = {};
     scheduled_change_encode(change, &value);
-    struct command command = {.kind = COMMAND_SCHEDULED, .value = buf_bytes(&value)};
+    struct command command = {.kind = COMMAND_SCHEDULED,
+                              .value = buf_bytes(&value),
+                              .metadata = change->content.metadata};
     work_name_sender(work, &command);
     work->expected_rows += ROWS;
     work->command.failed |= buf_failed(&value);
@@ -80,7 +82,8 @@ static size_t count_given_users(const Raftogram__V1__Mentioned *given)
 static bool prepare_addition(struct work *work, const struct command *message)
 {
     const Raftogram__V1__ScheduleMessageRequest *request = (const void *)work->call->request;
-    if (message->payload.size + message->extras.size > SCHEDULED_CONTENT_BYTES_MAX) {
+    if (message->payload.size + message->extras.size + message->metadata.size >
+        SCHEDULED_CONTENT_BYTES_MAX) {
         return work_refuse_field(work, "PAYLOAD_TOO_LARGE",
                                  "a scheduled message has at most 3064 KiB");
     }
@@ -99,7 +102,7 @@ static bool prepare_addition(struct work *work, const struct command *message)
                   .given_user_count = count_given_users(request->message->mentioned),
                   .about_channel_id = bytes_of_text(request->message->about_channel_id),
                   .seed = {seed, sizeof(seed)}},
-        .content = {message->payload, message->extras},
+        .content = {message->payload, message->extras, message->metadata},
         .claims.on_about_channel = message->about_reach,
     };
     if (request->replaces_scheduled_id[0] != '\0') {

@@ -9,6 +9,7 @@
 #include "chat/files/file_queries.h"
 #include "chat/make_private/move_queries.h"
 #include "chat/messages/records.h"
+#include "chat/metadata/metadata_map.h"
 #include "dispatch/access/channel_access.h"
 #include "dispatch/subscriptions/extras_rows.h"
 #include "dispatch/subscriptions/file_rows.h"
@@ -105,6 +106,7 @@ static void fill_message(struct arena *arena, const struct scheduled *stored,
     if (content->extras.size > 0) {
         fill_extras(arena, content->extras, out);
     }
+    metadata_map_set(arena, &out->base, content->metadata);
 }
 
 int scheduled_row_load(struct work *work, uint64_t id, struct scheduled_row *row)

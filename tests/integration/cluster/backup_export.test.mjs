@@ -26,6 +26,7 @@ let relay;
 let file;
 let privateId;
 let directId;
+let orderId;
 let fileId;
 let hookIds;
 let plain;
@@ -57,7 +58,7 @@ mail: {url: "smtp://127.0.0.1:${relay.address().port}", from: chat@example.com}`
   await team.call(ann, 'SetAvatar', { image: Buffer.from(PNG, 'base64') });
   await team.call(bob, 'SetPreference', { key: 'draft', value: TEXT });
   await team.call(bob, 'ScheduleMessage', {
-    message: { channelId: 'a', payload: Buffer.from('later') },
+    message: { metadata: { order: '1' }, channelId: 'a', payload: Buffer.from('later') },
     sendUnixMs: Date.now() + 3600000,
   });
   await team.call(bob, 'SetNotifications', {
@@ -118,6 +119,7 @@ mail: {url: "smtp://127.0.0.1:${relay.address().port}", from: chat@example.com}`
   await team.call(bob, 'SetChannelSettings', { channelId: 'c', notify: 'ALL' });
   for (const reader of [bob, writer, lurker]) await team.call(reader, 'MarkRead', { channelId: 'c', sequence: 5 });
   await team.call(ann, 'SetChannelDefault', { channelId: 'a', isDefault: true });
+  orderId = (await team.call(ann, 'CreatePrivateChannel', { metadata: { order: '1' } })).channel.channelId;
   privateId = (await team.call(ann, 'CreatePrivateChannel', { name: 'ours', memberIds: ['bob'] })).channel.channelId;
   directId = (await team.call(ann, 'OpenDirect', { userIds: ['ship'] })).channel.channelId;
   await team.call(publisher, 'SendMessage', { channelId: directId, payload: base64('so far'), isStreaming: true });
@@ -272,6 +274,7 @@ test('there is no secret, and no hash but the checksum of a file', () => {
       fileId,
       sha256('contents'),
       privateId,
+      orderId,
       directId,
       ...hookIds,
       PNG,
@@ -302,7 +305,7 @@ test('the manual lists exactly these types and members', () => {
     printed[type] ??= new Set();
     JSON.stringify(members, function note(name, value) {
       if (name !== '' && !Array.isArray(this)) printed[type].add(name);
-      return value;
+      return name === 'metadata' ? undefined : value;
     });
   }
   assert.deepEqual(printed, listed);

@@ -337,6 +337,12 @@ const reads = {
     await largeChannels(member);
     return { request: { limit: 1000 }, calls: SLOW_CALLS, check: ({ rows }) => rows[0].channelId === channelId };
   },
+  async ListConversations(member) {
+    for (const channelId of await privateChannels(member, 60)) {
+      await send(member, channelId, [{ payload: base64(controls(PAYLOAD_BYTES)) }]);
+    }
+    return { request: { limit: 1000 }, calls: SLOW_CALLS, check: isOver(1) };
+  },
   async 'ListInbox of the largest page'(member) {
     const [channelId] = await privateChannels(member, 1, ['admin']);
     await send(
@@ -558,6 +564,13 @@ const writes = {
     const [channelId] = await privateChannels(member, 1, await people(member));
     await incomingHooks(member, channelId);
     return { request: { channelId, userId: member.userId } };
+  },
+  async SetChannelMetadata(member) {
+    // each time, every watcher gets all of it
+    const [channelId] = await privateChannels(member, 1, await people(member));
+    await member.call('SetChannelMetadata', { channelId, metadata: { large: controls(4000) } });
+    await listeners(member, 'WatchChannels', { joinedOnly: true });
+    return { request: (i) => ({ channelId, metadata: { small: String(i) } }) };
   },
   async SendSignal(member) {
     const channelId = await publicChannel(member);

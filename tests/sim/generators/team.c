@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-#define GENERATORS_MAX 40
+#define GENERATORS_MAX 48
 #define CLIENTS 4
 #define TRIES_MAX 30
 #define DRAWS_MAX 20 /* of a generator, until one has a command */

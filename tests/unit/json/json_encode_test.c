@@ -125,7 +125,7 @@ static void test_messenger_reads_look_as_the_contract_says(void **state)
 
     Raftogram__V1__SubscribeRequest subscribe = RAFTOGRAM__V1__SUBSCRIBE_REQUEST__INIT;
     assert_camel(&subscribe, "{\"channelId\":\"\",\"afterSequence\":\"0\",\"liveOnly\":false,"
-                             "\"clusterId\":\"\"}");
+                             "\"clusterId\":\"\",\"presence\":false,\"userId\":\"\"}");
     Raftogram__V1__SubscribeChunk chunk = RAFTOGRAM__V1__SUBSCRIBE_CHUNK__INIT;
     assert_camel(&chunk, "{\"messages\":[]}");
 
