@@ -38,6 +38,7 @@ void markers_take(struct chat *chat, uint64_t index, const struct markers *marke
     account_changes_reset(&chat->account_changes, index, markers->has_accounts);
     atomic_store(&chat->removal_index, index);
     atomic_store(&chat->private_index, index);
+    chat->private_log.after_index = index;
     atomic_store(&chat->erasure_index, index);
     atomic_store(&chat->restriction_index, index);
     atomic_store(&chat->command_format, markers->command_format);

@@ -43,7 +43,7 @@ static bool wants_kind(const Raftogram__V1__ListChannelsRequest *request,
     return request->n_kinds == 0;
 }
 
-int channel_filter_init(struct channel_filter *filter, const struct work *work)
+int channel_filter_init(struct channel_filter *filter, const struct work *work, bool has_query)
 {
     const Raftogram__V1__ListChannelsRequest *request = (const void *)work->call->request;
     const struct bytes member_id = bytes_of_text(request->member_id);
@@ -55,6 +55,8 @@ int channel_filter_init(struct channel_filter *filter, const struct work *work)
         .has_public = wants_kind(request, KIND(PUBLIC)),
         .has_private = wants_kind(request, KIND(PRIVATE)),
         .has_direct = wants_kind(request, KIND(DIRECT)),
+        .skips_end_users =
+            has_query && member_id.size == 0 && !work_is_granted(work, AUTH_PRIVATE_ACCESS),
     };
     if (member_id.size == 0) {
         return 0;
@@ -135,13 +137,40 @@ static int list_of_member(const struct channel_filter *filter, const struct chan
     return rc;
 }
 
+struct indexed_source {
+    const struct channel_filter *filter;
+    const uint8_t *caller;
+};
+
+/* As chat_list_private(). The caller's own channels with end users come from their memberships. */
+static int list_indexed(void *context, struct bytes after, struct bytes prefix, size_t limit,
+                        struct buf *out)
+{
+    const struct indexed_source *source = context;
+    const struct channel_filter *filter = source->filter;
+    SCOPED(buf) own = {};
+    int rc = private_index_list(filter->private_index, filter->skips_end_users, after, prefix,
+                                limit, out);
+    if (rc == 0 && filter->skips_end_users) {
+        rc = chat_list_private(filter->chat, source->caller, after, prefix, limit, &own);
+    }
+    struct bytes rest = buf_bytes(&own);
+    for (struct bytes id; rc == 0 && account_list_next(&rest, &id);) {
+        private_ids_insert(out, id);
+    }
+    if (out->size > limit * (PRIVATE_ID_BYTES + 1)) {
+        buf_cut(out, limit * (PRIVATE_ID_BYTES + 1));
+    }
+    return rc == 0 && buf_failed(out) ? ERR_NOMEM : rc;
+}
+
 static int list_without_direct(const struct channel_filter *filter,
                                const struct channel_lister *lister, struct bytes after,
                                struct channel_candidates *out)
 {
     struct channel_lister indexed = *lister;
-    indexed.list_private = private_index_list;
-    indexed.list_context = filter->private_index;
+    indexed.list_private = list_indexed;
+    indexed.list_context = &(struct indexed_source){filter, lister->reader};
     int rc = private_index_update(filter->private_index, filter->chat, filter->needed_index);
     return rc == 0 ? list_by(filter, &indexed, after, out) : rc;
 }
@@ -169,10 +198,11 @@ static int match_flags(const struct channel_filter *filter, const struct channel
                        bool *is_match)
 {
     const bool is_private = channel_is_private(channel);
-    const bool needs_kind =
-        is_private && !channel->is_member && filter->has_private != filter->has_direct;
+    const bool is_foreign = is_private && !channel->is_member;
+    const bool needs_flags =
+        is_foreign && (filter->has_private != filter->has_direct || filter->skips_end_users);
     struct conversation conversation = {.flags = channel->is_direct ? CONVERSATION_IS_DIRECT : 0};
-    int rc = needs_kind || filter->request->default_only
+    int rc = needs_flags || filter->request->default_only
                  ? CHAT_READ(filter->chat, NULL, &conversation, conversation_record,
                              channel_info_life(channel))
                  : 0;
@@ -180,7 +210,10 @@ static int match_flags(const struct channel_filter *filter, const struct channel
     const bool is_default = (conversation.flags & CONVERSATION_IS_DEFAULT) != 0;
     const bool has_kind =
         is_direct ? filter->has_direct : (is_private ? filter->has_private : filter->has_public);
-    *is_match = rc == 0 && has_kind && (is_default || !filter->request->default_only);
+    const bool is_skipped = is_foreign && filter->skips_end_users &&
+                            (conversation.flags & CONVERSATION_HAS_END_USERS) != 0;
+    *is_match =
+        rc == 0 && has_kind && !is_skipped && (is_default || !filter->request->default_only);
     return rc;
 }
 

@@ -20,6 +20,9 @@ struct channel_filter {
     bool has_public;
     bool has_private;
     bool has_direct;
+    /* A query leaves out other people's channels with end users, of which there may be very many.
+     */
+    bool skips_end_users;
     struct chat_reader member; /* its id is empty unless the request names one */
     uint8_t member_key[ACCOUNT_KEY_BYTES];
 };
@@ -36,7 +39,8 @@ struct channel_candidates {
 [[nodiscard]] bool channel_filter_check(struct work *work);
 bool channel_filter_is_empty(const Raftogram__V1__ListChannelsRequest *request);
 /* After the read barrier. */
-[[nodiscard]] int channel_filter_init(struct channel_filter *filter, const struct work *work);
+[[nodiscard]] int channel_filter_init(struct channel_filter *filter, const struct work *work,
+                                      bool has_query);
 /* Errors: also ERR_BUSY (call it again in the caller's next turn). */
 [[nodiscard]] int channel_filter_list(const struct channel_filter *filter,
                                       const struct channel_lister *lister, struct bytes after,

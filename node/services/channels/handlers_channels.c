@@ -385,7 +385,7 @@ static void list_channels_read(struct work *work)
     work_keep(work, rows, destroy_rows);
     copy_text(rows->after, sizeof(rows->after), bytes_of_text(request->after_channel_id));
     int rc = channel_query_init(&rows->query, bytes_of_text(request->query));
-    rc = rc == 0 ? channel_filter_init(&rows->filter, work) : rc;
+    rc = rc == 0 ? channel_filter_init(&rows->filter, work, !rows->query.is_blank) : rc;
     if (rc != 0) {
         respond_rows(work, rc);
     } else if (rows->query.is_blank && channel_filter_is_empty(request)) {

@@ -2,6 +2,7 @@
 #include "services/channels/private_index.h"
 
 #include "base/errors.h"
+#include "chat/channels/private_log.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
 
@@ -9,6 +10,7 @@
 #include <string.h>
 
 #define INDEXED_AT_ONCE 256
+#define INSERTED_AT_ONCE 32 /* each may move megabytes */
 #define ENTRY_BYTES (PRIVATE_ID_BYTES + 1)
 
 void private_index_init(struct private_index *index)
@@ -17,14 +19,55 @@ void private_index_init(struct private_index *index)
     pthread_mutex_init(&index->lock, NULL);
 }
 
+static void finish_ids(struct private_ids *ids)
+{
+    buf_finish(&ids->ids);
+    buf_finish(&ids->staff_ids);
+    *ids = (struct private_ids){0};
+}
+
 void private_index_finish(struct private_index *index)
 {
-    buf_finish(&index->complete.ids);
-    buf_finish(&index->draft.ids);
+    finish_ids(&index->complete);
+    finish_ids(&index->draft);
     pthread_mutex_destroy(&index->lock);
 }
 
-static int index_channel(struct private_index *index, struct chat *chat,
+static struct bytes indexed_id(const struct buf *ids, size_t at)
+{
+    return (struct bytes){ids->data + at * ENTRY_BYTES, PRIVATE_ID_BYTES};
+}
+
+/* Returns the position of the first id that is after `after`, and not before `prefix`. */
+static size_t seek(const struct buf *ids, struct bytes after, struct bytes prefix)
+{
+    size_t first = 0;
+    for (size_t end = ids->size / ENTRY_BYTES; first < end;) {
+        const size_t middle = first + (end - first) / 2;
+        const struct bytes id = indexed_id(ids, middle);
+        if (bytes_compare(id, after) <= 0 || bytes_compare(id, prefix) < 0) {
+            first = middle + 1;
+        } else {
+            end = middle;
+        }
+    }
+    return first;
+}
+
+void private_ids_insert(struct buf *ids, struct bytes id)
+{
+    const size_t at = seek(ids, id, (struct bytes){0});
+    if ((at > 0 && bytes_equal(indexed_id(ids, at - 1), id)) ||
+        buf_extend(ids, ENTRY_BYTES) == NULL) {
+        return;
+    }
+    uint8_t *entry = ids->data + at * ENTRY_BYTES;
+    memmove(entry + ENTRY_BYTES, entry, ids->size - (at + 1) * ENTRY_BYTES);
+    memcpy(entry, id.data, PRIVATE_ID_BYTES);
+    entry[PRIVATE_ID_BYTES] = 0;
+}
+
+static int index_channel(struct private_ids *ids, struct chat *chat,
                          const struct channel_info *channel)
 {
     const struct bytes id = bytes_of_text(channel_plain_id(channel));
@@ -34,17 +77,19 @@ static int index_channel(struct private_index *index, struct chat *chat,
         return rc != 0 ? rc : ERR_CORRUPT;
     }
     if ((conversation.flags & CONVERSATION_IS_DIRECT) == 0) {
-        account_list_add(&index->draft.ids, id);
+        private_ids_insert(&ids->ids, id);
     }
-    memcpy(index->after, channel->id, sizeof(index->after));
-    return buf_failed(&index->draft.ids) ? ERR_NOMEM : 0;
+    if ((conversation.flags & (CONVERSATION_IS_DIRECT | CONVERSATION_HAS_END_USERS)) == 0) {
+        private_ids_insert(&ids->staff_ids, id);
+    }
+    return buf_failed(&ids->ids) || buf_failed(&ids->staff_ids) ? ERR_NOMEM : 0;
 }
 
 /* A draft is completed even if it is too old for this caller, so that no caller starves another. */
 static int extend_draft(struct private_index *index, struct chat *chat)
 {
     if (index->after[0] == '\0') {
-        buf_reset(&index->draft.ids);
+        finish_ids(&index->draft);
         index->draft.index = chat_applied(chat);
     }
     size_t count = 0;
@@ -55,14 +100,15 @@ static int extend_draft(struct private_index *index, struct chat *chat)
                                                      bytes_of_text(PRIVATE_MARK), INDEXED_AT_ONCE,
                                                      found, &count, &has_more);
     for (size_t i = 0; rc == 0 && i < count; i++) {
-        rc = index_channel(index, chat, &found[i]);
+        rc = index_channel(&index->draft, chat, &found[i]);
+        memcpy(index->after, found[i].id, sizeof(index->after));
     }
     free(found);
     if (rc == 0 && has_more) {
         return 0;
     }
     if (rc == 0) {
-        buf_finish(&index->complete.ids);
+        finish_ids(&index->complete);
         index->complete = index->draft;
         index->draft = (struct private_ids){0};
     }
@@ -70,37 +116,43 @@ static int extend_draft(struct private_index *index, struct chat *chat)
     return rc;
 }
 
+/* Errors: also ERR_TRIMMED (too many have appeared). */
+static int add_new(struct private_ids *ids, struct chat *chat)
+{
+    SCOPED(buf) list = {};
+    int rc = chat_list_new_private(chat, &ids->index, INSERTED_AT_ONCE, &list);
+    struct bytes rest = buf_bytes(&list);
+    for (struct bytes id; rc == 0 && account_list_next(&rest, &id);) {
+        struct channel_info channel;
+        rc = chat_find_kept_private(chat, id, NULL, &channel);
+        rc = rc == 0 ? index_channel(ids, chat, &channel) : rc;
+        rc = rc == ERR_NOT_FOUND ? 0 : rc;
+    }
+    if (rc != 0 && rc != ERR_TRIMMED) {
+        finish_ids(ids);
+    }
+    return rc;
+}
+
 int private_index_update(struct private_index *index, struct chat *chat, uint64_t needed)
 {
     pthread_mutex_lock(&index->lock);
-    int rc = index->complete.index < needed ? extend_draft(index, chat) : 0;
+    int rc = index->complete.index < needed ? add_new(&index->complete, chat) : 0;
+    if (rc == ERR_TRIMMED) {
+        rc = extend_draft(index, chat);
+    }
     const bool is_behind = index->complete.index < needed;
     pthread_mutex_unlock(&index->lock);
     return rc == 0 && is_behind ? ERR_BUSY : rc;
 }
 
-static struct bytes indexed_id(const struct buf *ids, size_t at)
+int private_index_list(struct private_index *index, bool skips_end_users, struct bytes after,
+                       struct bytes prefix, size_t limit, struct buf *out)
 {
-    return (struct bytes){ids->data + at * ENTRY_BYTES, PRIVATE_ID_BYTES};
-}
-
-int private_index_list(void *context, struct bytes after, struct bytes prefix, size_t limit,
-                       struct buf *out)
-{
-    struct private_index *index = context;
     pthread_mutex_lock(&index->lock);
-    const struct buf *ids = &index->complete.ids;
+    const struct buf *ids = skips_end_users ? &index->complete.staff_ids : &index->complete.ids;
     const size_t count = ids->size / ENTRY_BYTES;
-    size_t first = 0;
-    for (size_t end = count; first < end;) {
-        const size_t middle = first + (end - first) / 2;
-        const struct bytes id = indexed_id(ids, middle);
-        if (bytes_compare(id, after) <= 0 || bytes_compare(id, prefix) < 0) {
-            first = middle + 1;
-        } else {
-            end = middle;
-        }
-    }
+    const size_t first = seek(ids, after, prefix);
     for (size_t at = first;
          at < count && at - first < limit && bytes_has_prefix(indexed_id(ids, at), prefix); at++) {
         account_list_add(out, indexed_id(ids, at));

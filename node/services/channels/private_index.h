@@ -1,6 +1,6 @@
 /* The ids of the private channels that are not direct. The store keeps both kinds under random ids,
  * and most are direct. So they are told apart once, when a caller who sees all of them asks, and
- * again after another private channel has appeared. Any thread. Errors: those of the store. */
+ * new ones are then added from the chat's private_log.h. Any thread. Errors: those of the store. */
 #ifndef RAFTOGRAM_SERVICES_PRIVATE_INDEX_H
 #define RAFTOGRAM_SERVICES_PRIVATE_INDEX_H
 
@@ -10,7 +10,8 @@
 
 struct private_ids {
     struct buf ids; /* a list (account.h), ascending; also of the trash, and of deleted channels */
-    uint64_t index; /* it has all that existed at this log index */
+    struct buf staff_ids; /* the same without those that had end users when they were added */
+    uint64_t index;       /* it has all that existed at this log index */
 };
 
 struct private_index {
@@ -27,8 +28,11 @@ void private_index_finish(struct private_index *index);
  * Errors: also ERR_BUSY (it has done a slice of the work; call it again). */
 [[nodiscard]] int private_index_update(struct private_index *index, struct chat *chat,
                                        uint64_t needed);
-/* As chat_list_private(). `context` is the index. */
-[[nodiscard]] int private_index_list(void *context, struct bytes after, struct bytes prefix,
-                                     size_t limit, struct buf *out);
+/* As chat_list_private(). With `skips_end_users`, most channels with end users are left out. */
+[[nodiscard]] int private_index_list(struct private_index *index, bool skips_end_users,
+                                     struct bytes after, struct bytes prefix, size_t limit,
+                                     struct buf *out);
+/* Adds an id to an ascending list of private ids, unless it is there. */
+void private_ids_insert(struct buf *ids, struct bytes id);
 
 #endif

@@ -239,6 +239,26 @@ test("only a holder of access gets another reader's conversations", async () => 
   assert.deepEqual(await linesOf('boss', { readerId: bob }), []);
 });
 
+test("a manager's query leaves out other people's rooms with end users, and finds channels as they appear", async () => {
+  await team.addBot('manager', ['boss']);
+  const { userId } = await newCustomer('searched');
+  const namesOf = async (who, request) =>
+    (await call(who, 'ListChannels', { query: 'zebra', ...request })).channels.map(({ name }) => name).sort();
+  const kinds = ['PUBLIC', 'PRIVATE'];
+  await open('zebra staff', []);
+  const later = await open('zebra later', [], {}, 'shop');
+  assert.deepEqual(await namesOf('manager', { kinds }), ['zebra later', 'zebra staff']);
+  await call('shop', 'AddChannelMembers', { channelId: later, userIds: [userId] });
+  await open('zebra own', [userId, 'manager'], {}, 'shop');
+  await open('zebra new', []);
+  const foreign = await open('zebra foreign', [userId], {}, 'shop');
+  for (const request of [{ kinds }, {}])
+    assert.deepEqual(await namesOf('manager', request), ['zebra new', 'zebra own', 'zebra staff']);
+  assert.deepEqual(await namesOf('manager', { kinds, query: '', prefix: foreign }), ['zebra foreign']);
+  await team.addBot('other-shop', ['backend']);
+  assert.equal((await namesOf('other-shop', { kinds })).length, 5);
+});
+
 for (const joinedOnly of [true, false]) {
   test(`a watcher gets a deferred channel once it changes (joinedOnly: ${joinedOnly})`, async (t) => {
     const bob = await newReader();
