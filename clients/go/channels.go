@@ -26,7 +26,23 @@ func (c *Client) CreateChannel(ctx context.Context, channel string) error {
 // CreatePrivateChannel creates a channel for the caller, who owns it, and these members. It is repeated
 // after a lost response, but after [ErrOutcomeUnknown] another call may create a second channel.
 func (c *Client) CreatePrivateChannel(ctx context.Context, name string, members ...string) (*Channel, error) {
-	request := &pb.CreatePrivateChannelRequest{Name: name, MemberIds: members, RequestId: rand.Text()}
+	return c.CreatePrivateChannelWith(ctx, PrivateChannel{Name: name, Members: members})
+}
+
+// PrivateChannel describes a private channel that is to be created.
+type PrivateChannel struct {
+	Name        string
+	Members     []string          // beside the caller
+	Metadata    map[string]string // your application's own data; guests and end users never get it
+	SharesReads bool              // the members see each other's read marks
+}
+
+// CreatePrivateChannelWith is like [Client.CreatePrivateChannel], for a channel with more, such as Metadata.
+func (c *Client) CreatePrivateChannelWith(ctx context.Context, channel PrivateChannel) (*Channel, error) {
+	request := &pb.CreatePrivateChannelRequest{
+		Name: channel.Name, MemberIds: channel.Members, Metadata: channel.Metadata, SharesReads: channel.SharesReads,
+		RequestId: rand.Text(),
+	}
 	response, err := c.messenger.CreatePrivateChannel(ctx, request)
 	return response.GetChannel(), err
 }

@@ -32,7 +32,8 @@ func standing(all iter.Seq2[Message, error]) iter.Seq2[Message, error] {
 	}
 }
 
-// applyEdits gives the messages of one page the payloads, mentions, buttons and layouts of their latest edits.
+// applyEdits gives the messages of one page the payloads, mentions, buttons, layouts and metadata of their latest
+// edits.
 func (c *Client) applyEdits(ctx context.Context, messages []Message) error {
 	request := &pb.ReadRelatedRequest{}
 	for _, message := range messages {
@@ -61,10 +62,13 @@ func (c *Client) applyEdits(ctx context.Context, messages []Message) error {
 func (m *Message) apply(edit *pb.StoredMessage) {
 	m.Payload, m.Mentioned, m.Editor = edit.Payload, edit.GetMentioned(), cmp.Or(edit.GetSenderId(), edit.AuthorId)
 	m.Buttons, m.Layout, m.Streaming = edit.Buttons, edit.GetLayout(), false
+	if len(edit.Metadata) > 0 {
+		m.Metadata = edit.Metadata
+	}
 	if m.Editor == m.Author && !m.FromHook {
 		m.Editor = ""
 	}
 	if edit.IsDeleted { // The message was deleted after its page was read.
-		m.Deleted, m.Files = true, nil
+		m.Deleted, m.Files, m.Metadata = true, nil, nil
 	}
 }

@@ -56,6 +56,8 @@ type Outgoing struct {
 	AboutThread  uint64    // with AboutChannel: the root of the thread in which it is shown
 	Layout       string    // of a bot's message or edit: JSON with Slack's blocks; an edit without it removes it
 	Streaming    bool      // it begins an answer for [Client.StreamAnswer]
+
+	Metadata map[string]string // your application's own data; an edit without it keeps the earlier one
 }
 
 // Message is a stored message.
@@ -91,6 +93,8 @@ type Message struct {
 	Layout       string       // JSON; where Payload is the current text, that of the latest edit
 	Streaming    bool         // its text grows until its first edit
 	StreamEnd    bool         // this edit has the final text of a streamed answer, and does not count as editing it
+
+	Metadata map[string]string // where Payload is the current text, that of the latest edit that has any
 }
 
 // Text returns the payload as a string.
@@ -105,7 +109,7 @@ func messageOf(channel string, m *pb.StoredMessage) Message {
 		ThreadOnly: m.GetIsThreadOnly(), Imported: m.GetIsImported(), Buttons: m.GetButtons(),
 		Interaction: m.GetInteraction(), AboutChannel: m.GetAboutChannelId(), AboutThread: m.GetAboutThreadSequence(),
 		Layout: m.GetLayout(), Streaming: m.GetIsStreaming(), StreamEnd: m.GetIsStreamEnd(),
-		Rewritten: m.GetIsRewritten(),
+		Rewritten: m.GetIsRewritten(), Metadata: m.GetMetadata(),
 	}
 }
 

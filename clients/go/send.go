@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -48,7 +49,7 @@ func (c *Client) send(ctx context.Context, message Outgoing, clusterID string) *
 		FileIds: slices.Clone(message.FileIDs), Mentioned: proto.CloneOf(message.Mentioned),
 		InThread: message.InThread, AlsoInChannel: message.AlsoInChannel, AboutChannelId: message.AboutChannel,
 		AboutThreadSequence: message.AboutThread, Layout: message.Layout, IsStreaming: message.Streaming,
-		ErasesEarlier: message.ErasesEarlier,
+		ErasesEarlier: message.ErasesEarlier, Metadata: maps.Clone(message.Metadata),
 	}
 	for _, button := range message.Buttons {
 		p.request.Buttons = append(p.request.Buttons, cmp.Or(proto.CloneOf(button), &Button{}))
@@ -62,6 +63,8 @@ func (c *Client) send(ctx context.Context, message Outgoing, clusterID string) *
 	switch {
 	case slices.ContainsFunc(p.request.Buttons, isMalformedButton):
 		p.fail(invalid("the action id, the label and the value of a button must be UTF-8").because("INVALID_FIELD"))
+	case hasMalformedEntry(message.Metadata):
+		p.fail(invalid("the keys and values of metadata must be UTF-8").because("INVALID_FIELD"))
 	case isMalformed(message.Layout):
 		p.fail(invalid("a layout must be UTF-8").because("INVALID_FIELD"))
 	case isMalformed(message.AboutChannel), isMalformed(message.Channel), isMalformed(message.Author), isMalformed(message.ID),
@@ -75,6 +78,15 @@ func (c *Client) send(ctx context.Context, message Outgoing, clusterID string) *
 		c.sender.enqueue(p)
 	}
 	return p
+}
+
+func hasMalformedEntry(metadata map[string]string) bool {
+	for key, value := range metadata {
+		if !utf8.ValidString(key) || !utf8.ValidString(value) {
+			return true
+		}
+	}
+	return false
 }
 
 // Pending is a message on its way. It is safe for concurrent use.

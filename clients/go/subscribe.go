@@ -22,15 +22,17 @@ type Cursor struct {
 // Subscription delivers the messages of a channel once and in order, across failures of nodes and renewals of the
 // token. Its methods may be called from any goroutine.
 type Subscription struct {
-	channel string
-	cancel  context.CancelCauseFunc
+	channel  string
+	cancel   context.CancelCauseFunc
+	presence *Presence // nil unless it was asked for
 
-	reading  sync.Mutex // guards the next five
-	feed     feed[pb.SubscribeChunk]
-	buffer   []*pb.StoredMessage
-	firstEnd uint64 // the channel's last sequence when the first stream was opened
-	end      uint64 // and when the current one was
-	err      error
+	reading     sync.Mutex // guards the next six
+	feed        feed[pb.SubscribeChunk]
+	buffer      []*pb.StoredMessage
+	firstEnd    uint64 // the channel's last sequence when the first stream was opened
+	end         uint64 // and when the current one was
+	hasPresence bool   // the current stream has said who is present
+	err         error
 
 	mu     sync.Mutex
 	cursor Cursor // written with both locks
@@ -39,20 +41,24 @@ type Subscription struct {
 // Subscribe delivers the messages after the cursor, and then new ones as they are stored. It returns once a node has
 // accepted the subscription, and fails if none does within the client's timeout. From then on it reconnects for as long
 // as it takes. Cancel the context or call [Subscription.Close] to release it.
-func (c *Client) Subscribe(ctx context.Context, channel string, after Cursor) (*Subscription, error) {
-	return c.subscribe(ctx, channel, after, false, false)
+func (c *Client) Subscribe(ctx context.Context, channel string, after Cursor,
+	options ...SubscribeOption) (*Subscription, error) {
+	return c.subscribe(ctx, channel, after, false, false, options...)
 }
 
 // SubscribeNew is like [Client.Subscribe], but starts at the end of the channel. It delivers every message that is sent
 // after it has returned.
-func (c *Client) SubscribeNew(ctx context.Context, channel string) (*Subscription, error) {
-	return c.subscribe(ctx, channel, Cursor{}, true, false)
+func (c *Client) SubscribeNew(ctx context.Context, channel string, options ...SubscribeOption) (*Subscription, error) {
+	return c.subscribe(ctx, channel, Cursor{}, true, false, options...)
 }
 
 // With isResumed, the caller continues an earlier subscription, and this one is treated as having been open.
 func (c *Client) subscribe(ctx context.Context, channel string, after Cursor,
-	isLive, isResumed bool) (*Subscription, error) {
+	isLive, isResumed bool, options ...SubscribeOption) (*Subscription, error) {
 	s := &Subscription{channel: channel, cursor: after}
+	for _, option := range options {
+		option(s)
+	}
 	ctx, s.cancel = c.bind(ctx)
 	context.AfterFunc(ctx, func() { s.cancel(nil) })
 	isFirst := true
@@ -61,10 +67,14 @@ func (c *Client) subscribe(ctx context.Context, channel string, after Cursor,
 		s.feed.retry.limit = c.timeout
 	}
 	s.feed.dial = func(ctx context.Context, conn *grpc.ClientConn) (pb.Messenger_SubscribeClient, error) {
-		return pb.NewMessengerClient(conn).Subscribe(ctx, &pb.SubscribeRequest{
+		request := &pb.SubscribeRequest{
 			ChannelId: channel, AfterSequence: s.cursor.Sequence, ClusterId: s.feed.clusterID,
 			LiveOnly: isLive && isFirst,
-		})
+		}
+		if s.presence != nil {
+			request.Presence, request.UserId, s.hasPresence = true, s.presence.UserID, false
+		}
+		return pb.NewMessengerClient(conn).Subscribe(ctx, request)
 	}
 	s.feed.opened = func(headers metadata.MD) (err error) {
 		if s.end, err = strconv.ParseUint(header(headers, "raftogram-last-sequence"), 10, 64); err != nil {
@@ -129,6 +139,9 @@ func (s *Subscription) fill() error {
 				return readError(e, s.channel, true)
 			}
 			s.buffer = chunk.Messages
+			if s.presence != nil {
+				s.notify(chunk)
+			}
 			continue
 		}
 		cursor, next := s.cursor.Sequence, s.buffer[0].Sequence

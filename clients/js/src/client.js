@@ -155,7 +155,8 @@ export class Client extends Core {
    * @returns {any}
    */
   subscribe(channelId, options = {}, handlers = undefined) {
-    if (handlers) return super.subscribe(channelId, options, handlers);
+    if (handlers)
+      return super.subscribe(channelId, /** @type {import('./index.js').SubscribeOptions} */ (options), handlers);
     requireObject(options, 'subscribe(channelId, {afterSequence})');
     return new MessageStream(this, channelId, options, (fail) =>
       this.#link.afterTimeout(options.timeoutMs ?? this.#timeoutMs, fail),
@@ -376,6 +377,36 @@ export class Client extends Core {
   /** @type {import('./index.js').Client['removeMember']} */
   async removeMember(channelId, userId, options) {
     await this.call('RemoveChannelMember', { channelId, userId }, options);
+  }
+
+  /** @type {import('./index.js').Client['setEndUser']} */
+  async setEndUser(params, options) {
+    return (await this.call('SetEndUser', requireObject(params, 'setEndUser({subject, displayName})'), options)).user;
+  }
+
+  /** @type {import('./index.js').Client['getEndUser']} */
+  async getEndUser(subject, options) {
+    return (await this.call('GetEndUser', { subject }, options)).user;
+  }
+
+  /** @type {import('./index.js').Client['setChannelMetadata']} */
+  async setChannelMetadata(channelId, metadata, options) {
+    return (await this.call('SetChannelMetadata', { channelId, metadata }, options)).channel;
+  }
+
+  /** @type {import('./index.js').Client['conversations']} */
+  conversations(given = {}) {
+    const { unreadOnly, endUsersOnly, metadata, readerId, ...options } = requireObject(
+      given,
+      'conversations({unreadOnly})',
+    );
+    const params = { unreadOnly, endUsersOnly, metadata, readerId };
+    return paged(this, 'ListConversations', (page) => page.conversations, params, null, options);
+  }
+
+  /** @type {import('./index.js').Client['createConversationsHook']} */
+  createConversationsHook(name, url, options) {
+    return this.call('CreateOutgoingHook', { name, url, allConversations: true }, options);
   }
 
   async close() {

@@ -7,7 +7,7 @@ import { encoded } from './encoding.js';
 export const stands = ({ kind, isDeleted }) => kind === 'MESSAGE' && !isDeleted;
 
 /**
- * Returns the messages of one page with the payloads, mentions, buttons and layouts of their latest edits.
+ * Returns the messages of one page with the payloads, mentions, buttons, layouts and metadata of their latest edits.
  * @param {(method: string, params: object) => Promise<any>} call
  * @param {string} channelId
  * @param {CurrentMessage[]} messages with `payload`
@@ -25,7 +25,10 @@ export async function withEdits(call, channelId, messages, encoding) {
     page.hasMore;
   ) {
     page = await call('ReadRelated', { channelId, targetSequences, pageToken: page.nextPageToken });
-    for (const related of page.messages) if (related.kind === 'EDIT') edits.set(related.targetSequence, related);
+    for (const edit of page.messages.filter(({ kind }) => kind === 'EDIT')) {
+      const metadata = edit.metadata ?? edits.get(edit.targetSequence)?.metadata;
+      edits.set(edit.targetSequence, { ...edit, metadata });
+    }
   }
   return messages.map((message) => encoded(edited(message, edits.get(message.sequence)), encoding));
 }
@@ -38,6 +41,8 @@ function edited(message, edit) {
   else delete current.buttons;
   if (edit.layout) current.layout = edit.layout;
   else delete current.layout;
+  if (edit.metadata) current.metadata = edit.metadata;
+  if (edit.isDeleted) delete current.metadata;
   delete current.isStreaming;
   const editorId = edit.senderId ?? edit.authorId;
   if (editorId !== message.authorId || message.isFromHook) current.editorId = editorId;

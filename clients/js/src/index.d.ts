@@ -63,6 +63,8 @@ export interface StreamOptions {
   liveOnly?: boolean;
   /** The cluster that `afterSequence` came from. */
   clusterId?: string;
+  /** Shows the subscriber as present, by default as the caller. `onReads` gets all marks after each connect, then those that move. */
+  presence?: boolean | ({ userId?: string } & Pick<core.SubscriptionHandlers, 'onPresence' | 'onSignal' | 'onReads'>);
   /** Default: "text". */
   encoding?: '' | 'text' | 'base64';
   /** Limits only the opening. Default: `callTimeoutMs`. */
@@ -108,6 +110,8 @@ export interface ConsumeOptions {
 export type Json = string | object;
 export type Pieces = AsyncIterable<string> | Iterable<string>;
 export type View = core.Methods['SetView'][1]['view'];
+
+export type Conversation = core.Methods['ListConversations'][1]['conversations'][number];
 
 export interface NewMessage extends Omit<core.NewMessage, 'layout'> {
   /** Of a bot's MESSAGE or EDIT: Slack's `blocks`, `attachments`, `text` and `metadata`. An edit without it removes it. */
@@ -264,6 +268,16 @@ export interface Client extends core.Client {
   openDirect(userIds: string | string[], options?: core.CallOptions): Promise<core.Channel>;
   addMembers(channelId: string, userIds: string | string[], options?: core.CallOptions): Promise<void>;
   removeMember(channelId: string, userId: string, options?: core.CallOptions): Promise<void>;
+  /** Creates or updates the end user of a JWT subject. Every other method knows them by the result's `userId`. */
+  setEndUser(params: core.Methods['SetEndUser'][0], options?: core.CallOptions): Promise<core.User>;
+  getEndUser(subject: string, options?: core.CallOptions): Promise<core.User>;
+  /** Merges entries into a private channel's metadata. An empty value removes its key. */
+  setChannelMetadata(channelId: string, metadata: Record<string, string>, options?: core.CallOptions): Promise<core.Channel>;
+  /** The reader's private and direct channels, starting with the one that has the newest message. */
+  conversations(options?: Omit<core.Methods['ListConversations'][0], 'limit' | 'pageToken'> & core.CallOptions):
+    AsyncGenerator<Conversation, void>;
+  /** Creates an outgoing webhook for every channel that the caller owns or that has an end user. */
+  createConversationsHook(name: string, url: string, options?: core.CallOptions): Promise<{ hookId: string; secret: string }>;
   readonly kv: KeyValue;
   /** Stores the marks of the consumers first. Sends and calls that still wait fail with CLOSED. */
   close(): Promise<void>;

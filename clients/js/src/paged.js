@@ -10,7 +10,7 @@ const PAGE_ITEMS = 1000;
  * @param {string} method
  * @param {(page: any) => any[] | Promise<any[]>} itemsOf
  * @param {object} params
- * @param {(item: any) => object} after returns the params that continue after an item
+ * @param {((item: any) => object) | null} after returns the params that continue after an item; null: pages have tokens
  * @param {import('./index.js').CallOptions} options
  * @returns {AsyncGenerator<any, void>}
  */
@@ -25,7 +25,8 @@ export async function* paged(client, method, itemsOf, params, after, options) {
       if (options.signal?.aborted) throw cancelledError();
       yield item;
     }
-    if (!page.hasMore || items.length === 0) return;
-    cursor = after(items.at(-1));
+    const hasMore = after ? page.hasMore && items.length > 0 : page.nextPageToken;
+    if (!hasMore) return;
+    cursor = after ? after(items.at(-1)) : { pageToken: page.nextPageToken };
   }
 }

@@ -19,6 +19,7 @@ export class MessageStream {
   #client;
   #encoding;
   #signal;
+  #presence;
   /** @type {import('../../../web/raftogram.js').Subscription | null} */
   #subscription = null;
   /** @type {StoredMessage[][]} */
@@ -50,12 +51,13 @@ export class MessageStream {
   constructor(
     client,
     channelId,
-    { afterSequence = 0, liveOnly = false, clusterId = '', encoding = 'text', signal },
+    { afterSequence = 0, liveOnly = false, clusterId = '', encoding = 'text', presence, signal },
     limitOpening,
   ) {
     this.#client = client;
     this.#encoding = encoding;
     this.#signal = signal;
+    this.#presence = presence === true ? {} : presence;
     this.channelId = channelId;
     this.clusterId = clusterId;
     this.lastSequence = this.#received = liveOnly ? null : String(BigInt(afterSequence));
@@ -107,11 +109,15 @@ export class MessageStream {
 
   #open() {
     const start = this.#received === null ? { liveOnly: true } : { afterSequence: this.#received };
+    const { userId, onPresence, onSignal, onReads } = this.#presence || {};
     this.#subscription = Core.prototype.subscribe.call(
       this.#client,
       this.channelId,
-      { ...start, encoding: this.#encoding },
+      { ...start, encoding: this.#encoding, ...(this.#presence && { presence: true, userId }) },
       {
+        onPresence,
+        onSignal,
+        onReads,
         onState: (state, { endSequence = '0' }) => {
           if (state === 'live') this.#opened(endSequence);
           else if (this.#client.state === 'closed') this.close();

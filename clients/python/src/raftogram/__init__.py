@@ -18,10 +18,23 @@ from raftogram._errors import (
 )
 from raftogram._feed import AsyncFeed
 from raftogram._messages import Kind, Message, Reason, SearchHit, SearchPage
+from raftogram._presence import Presence, PresenceChange
 from raftogram._subscription import AsyncSubscription
 from raftogram._tls import TLS
+from raftogram.v1.accounts_pb2 import User
 from raftogram.v1.apps_pb2 import View
-from raftogram.v1.messaging_pb2 import Button, Channel, ChannelMember, File, Interaction, Mentioned, Retention
+from raftogram.v1.messaging_pb2 import (
+    Button,
+    Channel,
+    ChannelMember,
+    Conversation,
+    File,
+    Interaction,
+    Mentioned,
+    ReadMark,
+    Retention,
+    Signal,
+)
 
 __all__ = [
     "TLS",
@@ -41,6 +54,7 @@ __all__ = [
     "ClosedError",
     "ClusterChangedError",
     "Consumer",
+    "Conversation",
     "CursorTrimmedError",
     "DeadlineExceededError",
     "Delivery",
@@ -54,11 +68,16 @@ __all__ = [
     "Message",
     "NotFoundError",
     "PermissionDeniedError",
+    "Presence",
+    "PresenceChange",
+    "ReadMark",
     "Reason",
     "Retention",
     "SearchHit",
     "SearchPage",
+    "Signal",
     "Subscription",
     "UnauthenticatedError",
+    "User",
     "View",
 ]

@@ -10,7 +10,7 @@ import os
 import pathlib
 import secrets
 import weakref
-from collections.abc import AsyncGenerator, AsyncIterable, Callable, Iterable
+from collections.abc import AsyncGenerator, AsyncIterable, Callable, Iterable, Mapping
 from typing import IO, Any, Self, cast
 
 import grpc
@@ -19,7 +19,7 @@ from google.protobuf.message import Message as Proto
 from raftogram import _files, _process
 from raftogram._answer import Answer
 from raftogram._app import AppServer, AsyncApp, AsyncInvocation
-from raftogram._calls import APPS, MESSENGER, call
+from raftogram._calls import ACCOUNTS, APPS, HOOKS, MESSENGER, call
 from raftogram._cluster import Cluster, Settings
 from raftogram._consumer import AsyncConsumer, AsyncDelivery, Intake, close_timeout
 from raftogram._consumer_sources import Gap
@@ -27,6 +27,7 @@ from raftogram._current import apply_edits, stands
 from raftogram._errors import Error, of_reader
 from raftogram._feed import AsyncFeed
 from raftogram._messages import Json, Kind, Message, SearchHit, SearchPage, json_of, to_message
+from raftogram._presence import Presence
 from raftogram._sender import Mentions
 from raftogram._session import Session
 from raftogram._stubs import StubChannel
@@ -34,7 +35,7 @@ from raftogram._subscription import AsyncSubscription, ChannelStream
 from raftogram._tls import TLS, load_credentials
 from raftogram._token import TokenFunction, Tokens
 from raftogram.phalanx import kv_pb2
-from raftogram.v1 import apps_pb2, cluster_pb2
+from raftogram.v1 import accounts_pb2, apps_pb2, cluster_pb2, hooks_pb2
 from raftogram.v1 import messaging_pb2 as pb
 
 _PAGE_ITEMS = 1000
@@ -110,6 +111,7 @@ class AsyncClient:
         layout: Json = "",
         is_streaming: bool = False,
         erases_earlier: bool = False,
+        metadata: Mapping[str, str] | None = None,
         timeout: float | None = None,
     ) -> int:
         """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
@@ -120,6 +122,7 @@ class AsyncClient:
         request = session.sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
             mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming, erases_earlier,
+            metadata,
         )  # fmt: skip
         session.sender.add(loop, future, request, timeout)
         return await future
@@ -142,6 +145,7 @@ class AsyncClient:
         layout: Json = "",
         is_streaming: bool = False,
         erases_earlier: bool = False,
+        metadata: Mapping[str, str] | None = None,
         timeout: float | None = None,
     ) -> asyncio.Future[int]:
         """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
@@ -152,6 +156,7 @@ class AsyncClient:
         request = session.sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
             mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming, erases_earlier,
+            metadata,
         )  # fmt: skip
         if not session.sender.add(loop, future, request, timeout):
             try:
@@ -171,11 +176,13 @@ class AsyncClient:
         after: int = 0,
         live_only: bool = False,
         cluster_id: str | None = None,
+        presence: Presence | None = None,
         timeout: float | None = None,
     ) -> AsyncSubscription:
         """Yields the messages after the sequence `after`, or with `live_only` new ones. `timeout` is for opening."""
         start = None if live_only else after
-        stream = ChannelStream(self._cluster, channel_id, start, cluster_id, self._timeout_or_default(timeout))
+        timeout = self._timeout_or_default(timeout)
+        stream = ChannelStream(self._cluster, channel_id, start, cluster_id, timeout, presence)
         return AsyncSubscription(self._cluster, stream)
 
     def consume(
@@ -364,15 +371,22 @@ class AsyncClient:
         *,
         topic: str = "",
         share_history: bool = True,
+        shares_reads: bool = False,
+        metadata: Mapping[str, str] | None = None,
         retention: pb.Retention | None = None,
         timeout: float | None = None,
     ) -> pb.Channel:
-        """Creates a channel of the caller and these people. With `share_history`, later members see all messages."""
+        """Creates a channel of the caller and these people. With `share_history`, later members see all messages.
+
+        With `shares_reads`, the members see each other's read marks.
+        """
         request = pb.CreatePrivateChannelRequest(
             name=name,
             topic=topic,
             member_ids=_ids(member_ids),
             history=pb.ALL if share_history else pb.SINCE_JOIN,
+            shares_reads=shares_reads,
+            metadata=metadata,
             retention=retention,
             request_id=secrets.token_urlsafe(16),
         )
@@ -435,6 +449,66 @@ class AsyncClient:
         """Yields the members of a channel, by id. Those of a public one are who has joined it."""
         request = pb.ListChannelMembersRequest(channel_id=channel_id, limit=_PAGE_ITEMS)
         return self._list("ListChannelMembers", request, pb.ListChannelMembersResponse, "members", "user_id", timeout)
+
+    # Chat in your product
+
+    async def set_end_user(
+        self,
+        subject: str,
+        *,
+        display_name: str = "",
+        metadata: Mapping[str, str] | None = None,
+        timeout: float | None = None,
+    ) -> accounts_pb2.User:
+        """Creates or updates the end user of a JWT subject. Every other method knows them by the result's `user_id`."""
+        request = accounts_pb2.SetEndUserRequest(subject=subject, display_name=display_name, metadata=metadata)
+        return (await self._call(ACCOUNTS + "SetEndUser", request, accounts_pb2.UserResponse, timeout)).user
+
+    async def get_end_user(self, subject: str, *, timeout: float | None = None) -> accounts_pb2.User:
+        """Finds the end user of a JWT subject, or raises NotFoundError."""
+        request = accounts_pb2.GetEndUserRequest(subject=subject)
+        return (await self._call(ACCOUNTS + "GetEndUser", request, accounts_pb2.UserResponse, timeout)).user
+
+    async def set_channel_metadata(
+        self, channel_id: str, metadata: Mapping[str, str], *, timeout: float | None = None
+    ) -> pb.Channel:
+        """Merges entries into a private channel's metadata. An empty value removes its key."""
+        request = pb.SetChannelMetadataRequest(channel_id=channel_id, metadata=metadata)
+        return (await self._call("SetChannelMetadata", request, pb.ChannelResponse, timeout)).channel
+
+    def conversations(
+        self,
+        *,
+        unread_only: bool = False,
+        end_users_only: bool = False,
+        metadata: Mapping[str, str] | None = None,
+        reader_id: str = "",
+        timeout: float | None = None,
+    ) -> AsyncFeed[pb.Conversation]:
+        """Yields the reader's private and direct channels, starting with the one that has the newest message.
+
+        `metadata` keeps those that have all its entries.
+        """
+        request = pb.ListConversationsRequest(
+            unread_only=unread_only, end_users_only=end_users_only, metadata=metadata, reader_id=reader_id
+        )
+
+        async def pages() -> AsyncGenerator[Iterable[pb.Conversation]]:
+            while True:
+                page = await self._call("ListConversations", request, pb.ListConversationsResponse, timeout)
+                yield page.conversations
+                if not page.next_page_token:
+                    return
+                request.page_token = page.next_page_token
+
+        return AsyncFeed(self._cluster, pages())
+
+    async def create_conversations_hook(
+        self, name: str, url: str, *, timeout: float | None = None
+    ) -> hooks_pb2.CreateOutgoingHookResponse:
+        """Creates an outgoing webhook for every channel that the caller owns or that has an end user."""
+        request = hooks_pb2.CreateOutgoingHookRequest(name=name, url=url, all_conversations=True)
+        return await self._call(HOOKS + "CreateOutgoingHook", request, hooks_pb2.CreateOutgoingHookResponse, timeout)
 
     # Files
 

@@ -13,7 +13,9 @@ from raftogram.phalanx import kv_pb2
 from raftogram.v1 import accounts_pb2, hooks_pb2
 from raftogram.v1 import messaging_pb2 as pb
 
+ACCOUNTS = "/raftogram.v1.Accounts/"
 APPS = "/raftogram.v1.Apps/"
+HOOKS = "/raftogram.v1.Hooks/"
 MESSENGER = "/raftogram.v1.Messenger/"
 
 # These respond within milliseconds on a healthy node. Any other method may take longer than SILENCE_S.
@@ -22,11 +24,11 @@ _QUICK = {
     *(MESSENGER + name for name in ("CreateChannel", "ListChannelMembers", "ListChannels", "ReadHistory")),
     *(MESSENGER + name for name in ("CreatePrivateChannel", "RemoveChannelMember", "SendMessage", "SendMessages")),
     *(MESSENGER + name for name in ("ArchiveChannel", "JoinChannel", "LeaveChannel", "ListInbox", "ReadThread")),
-    *(MESSENGER + name for name in ("PressButton", "RunCommand")),
+    *(MESSENGER + name for name in ("PressButton", "RunCommand", "SetChannelMetadata")),
     *(APPS + name for name in ("AppendStream", "ReadInteraction", "SetView", "StopStream")),
+    *(ACCOUNTS + name for name in ("GetEndUser", "GetUsers", "SetEndUser")),
     "/phalanx.KV/Propose",
     "/phalanx.KV/Read",
-    "/raftogram.v1.Accounts/GetUsers",
     "/raftogram.v1.Cluster/Discover",
     "/raftogram.v1.Cluster/ListKeys",
 }

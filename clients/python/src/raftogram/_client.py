@@ -4,7 +4,7 @@ import concurrent.futures
 import contextlib
 import functools
 import time
-from collections.abc import Awaitable, Callable, Coroutine, Iterable, Iterator
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Iterator, Mapping
 from typing import Any, Concatenate, Self, cast
 
 import grpc
@@ -19,6 +19,7 @@ from raftogram._consumer_sources import Gap
 from raftogram._feed import AsyncFeed
 from raftogram._future import InterruptibleFuture
 from raftogram._messages import Json, Kind, Message
+from raftogram._presence import Presence
 from raftogram._sender import Mentions, Sender
 from raftogram._steps import Step
 from raftogram._stubs import StubChannel
@@ -327,6 +328,7 @@ class Client:
         layout: Json = "",
         is_streaming: bool = False,
         erases_earlier: bool = False,
+        metadata: Mapping[str, str] | None = None,
         timeout: float | None = None,
     ) -> int:
         """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
@@ -334,6 +336,7 @@ class Client:
         request = sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
             mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming, erases_earlier,
+            metadata,
         )  # fmt: skip
         with _awaited() as future:
             sender.add(loop, future, request, timeout)
@@ -357,6 +360,7 @@ class Client:
         layout: Json = "",
         is_streaming: bool = False,
         erases_earlier: bool = False,
+        metadata: Mapping[str, str] | None = None,
         timeout: float | None = None,
     ) -> concurrent.futures.Future[int]:
         """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
@@ -364,6 +368,7 @@ class Client:
         request = sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
             mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming, erases_earlier,
+            metadata,
         )  # fmt: skip
         try:
             if not sender.add(loop, future, request, timeout):
@@ -381,11 +386,12 @@ class Client:
         after: int = 0,
         live_only: bool = False,
         cluster_id: str | None = None,
+        presence: Presence | None = None,
         timeout: float | None = None,
     ) -> Subscription:
         """Opens a subscription to the messages after the sequence `after`, or with `live_only` to new ones."""
         subscription = self._core.subscribe(
-            channel_id, after=after, live_only=live_only, cluster_id=cluster_id, timeout=timeout
+            channel_id, after=after, live_only=live_only, cluster_id=cluster_id, presence=presence, timeout=timeout
         )
         return Subscription(_run(subscription.__aenter__))
 
@@ -472,6 +478,11 @@ class Client:
     add_members = _blocking(AsyncClient.add_members)
     remove_member = _blocking(AsyncClient.remove_member)
     members = _iterating(AsyncClient.members)
+    set_end_user = _blocking(AsyncClient.set_end_user)
+    get_end_user = _blocking(AsyncClient.get_end_user)
+    set_channel_metadata = _blocking(AsyncClient.set_channel_metadata)
+    conversations = _iterating(AsyncClient.conversations)
+    create_conversations_hook = _blocking(AsyncClient.create_conversations_hook)
     upload = _blocking(AsyncClient.upload)
     download = _blocking(AsyncClient.download)
     download_into = _blocking(AsyncClient.download_into)

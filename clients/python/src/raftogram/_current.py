@@ -11,7 +11,7 @@ def stands(message: Message) -> bool:
 
 
 async def apply_edits(cluster: Cluster, messages: list[Message], timeout: float | None) -> None:
-    """Gives the messages of one page the payloads, mentions, buttons and layouts of their latest edits."""
+    """Gives the messages of one page the payloads, mentions, buttons, layouts and metadata of their latest edits."""
     targets = {message.sequence: message for message in messages if stands(message) and message.interaction is None}
     if not targets:
         return
@@ -31,6 +31,7 @@ def _apply(message: Message, edit: pb.StoredMessage) -> None:
     message.payload, message.buttons = edit.payload, tuple(edit.buttons)
     message.layout, message.is_streaming = edit.layout, False
     message.mentioned = edit.mentioned if edit.HasField("mentioned") else None
+    message.metadata = dict(edit.metadata) or message.metadata
     message.editor_id = editor_id if editor_id != message.author_id or message.is_from_hook else ""
     if edit.is_deleted:  # The message was deleted after its page was read.
-        message.is_deleted, message.files = True, ()
+        message.is_deleted, message.files, message.metadata = True, (), {}

@@ -93,6 +93,8 @@ class Message:
     is_stream_end: bool = dataclasses.field(default=False, kw_only=True)
     # It has the content of an edit with `erases_earlier`.
     is_rewritten: bool = dataclasses.field(default=False, kw_only=True)
+    # The application's own data. Where `payload` is the current text, that of the latest edit that has any.
+    metadata: dict[str, str] = dataclasses.field(default_factory=dict, kw_only=True)
 
     @property
     def text(self) -> str:
@@ -155,6 +157,7 @@ def to_message(channel_id: str, stored: pb.StoredMessage) -> Message:
         is_streaming=stored.is_streaming,
         is_stream_end=stored.is_stream_end,
         is_rewritten=stored.is_rewritten,
+        metadata=dict(stored.metadata),
     )
 
 

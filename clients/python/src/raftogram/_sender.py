@@ -10,7 +10,7 @@ import math
 import secrets
 import time
 import weakref
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from grpc import StatusCode
 
@@ -102,6 +102,7 @@ class Sender:
         layout: Json = "",
         is_streaming: bool = False,
         erases_earlier: bool = False,
+        metadata: Mapping[str, str] | None = None,
     ) -> pb.SendMessageRequest:
         kind = by_name(Kind, kind) if isinstance(kind, str) else kind
         if payload is None and kind != Kind.DELETE and not files:  # protobuf would take it for an empty payload.
@@ -127,6 +128,8 @@ class Sender:
             request.layout, request.is_streaming = json_of(layout), is_streaming
         if erases_earlier:
             request.erases_earlier = True
+        if metadata:
+            request.metadata.update(metadata)
         return request
 
     def add(

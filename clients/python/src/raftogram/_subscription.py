@@ -10,6 +10,7 @@ from raftogram._cluster import Cluster
 from raftogram._errors import CursorTrimmedError, Error, of_reader
 from raftogram._feed import AsyncFeed
 from raftogram._messages import Message, to_message
+from raftogram._presence import Notices, Presence
 from raftogram._retry import Stream
 from raftogram.v1 import messaging_pb2 as pb
 
@@ -45,14 +46,25 @@ class Cursor:
 
 class ChannelStream(Stream):
     def __init__(
-        self, cluster: Cluster, channel_id: str, after: int | None, cluster_id: str | None, timeout: float | None
+        self,
+        cluster: Cluster,
+        channel_id: str,
+        after: int | None,
+        cluster_id: str | None,
+        timeout: float | None,
+        presence: Presence | None = None,
     ) -> None:
         super().__init__(cluster, cluster_id, timeout)
         self.channel_id = channel_id
         self.after = after
+        self.notices = Notices(presence or Presence())
+        self._presence = presence
 
     async def batches(self) -> AsyncGenerator[list[Message]]:
-        """Starts after `self.after`. The first batch is empty, and says that the stream is open."""
+        """Starts after `self.after`. The first batch is empty, and says that the stream is open.
+
+        Later empty ones say that notices wait.
+        """
         cursor: Cursor | None = None
 
         def request() -> pb.SubscribeRequest:
@@ -62,19 +74,22 @@ class ChannelStream(Stream):
                 after_sequence=after or 0,
                 live_only=after is None,
                 cluster_id=self.cluster_id or "",
+                presence=self._presence is not None,
+                user_id=self._presence.user_id if self._presence else "",
             )
 
         try:
             async with contextlib.aclosing(self.read(MESSENGER + "Subscribe", request, pb.SubscribeChunk)) as items:
                 async for item in items:
                     if isinstance(item, dict):
+                        self.notices.restart()
                         last = int(item["raftogram-last-sequence"])
                         if cursor is None:
                             self.after = last if self.after is None else self.after
                             cursor = Cursor(self.channel_id, self.after, last)
                             yield []
                         cursor.last_sequence = last
-                    elif item.messages:
+                    elif self.notices.queue(item) or item.messages:
                         assert cursor is not None
                         yield cursor.advance(item.messages)
         except Error as error:
@@ -98,6 +113,12 @@ class AsyncSubscription(AsyncFeed[Message]):
     def cluster_id(self) -> str | None:
         """The cluster that the cursor belongs to. None until it is known."""
         return self._stream.cluster_id
+
+    def _collect(self) -> bool:
+        is_open = super()._collect()
+        if is_open:
+            self._stream.notices.run()
+        return is_open
 
     def _take(self) -> Message:
         message = super()._take()

@@ -43,6 +43,10 @@ type request struct {
 	Layout                    json.RawMessage
 	WithMessages              bool
 
+	Subject, URL                      string
+	Metadata                          map[string]string
+	Presence, SharesReads, UnreadOnly bool
+
 	cancel       context.CancelFunc
 	steps        chan struct{}
 	subscription *raftogram.Subscription // guarded by mu
@@ -57,6 +61,7 @@ type outgoing struct {
 	Mentioned                       *[]string
 	Layout                          json.RawMessage
 	IsStreaming                     bool
+	Metadata                        map[string]string
 	About, Step                     string
 	Buttons                         []struct{ ActionID, Label, Value, Style string }
 }
@@ -141,8 +146,8 @@ func describeMessage(m raftogram.Message) object {
 		"aboutThread": m.AboutThread, "layout": m.Layout, "isStreaming": m.Streaming, "isStreamEnd": m.StreamEnd,
 		"channel": m.Channel, "sequence": m.Sequence, "author": m.Author, "text": m.Text(), "id": m.ID,
 		"kind": m.Kind.String(), "target": m.Target, "isDeleted": m.Deleted, "files": files, "sender": m.Sender, "editor": m.Editor,
-		"isRewritten": m.Rewritten,
-		"isImported":  m.Imported, "thread": m.Thread, "isThreadOnly": m.ThreadOnly, "mentioned": append([]string{}, m.Mentioned.GetUserIds()...),
+		"isRewritten": m.Rewritten, "metadata": m.Metadata,
+		"isImported": m.Imported, "thread": m.Thread, "isThreadOnly": m.ThreadOnly, "mentioned": append([]string{}, m.Mentioned.GetUserIds()...),
 	}
 }
 

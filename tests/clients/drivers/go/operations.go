@@ -73,8 +73,23 @@ func (r *request) run(ctx context.Context, c *raftogram.Client) (any, error) {
 	case "channels":
 		return collect(c.Channels(ctx, r.Prefix), (*raftogram.Channel).GetChannelId)
 	case "createPrivate":
-		channel, err := c.CreatePrivateChannel(ctx, r.Name, r.Members...)
+		channel, err := r.createPrivate(ctx, c)
 		return object{"channel": channel.GetChannelId()}, err
+	case "setEndUser":
+		return describeUser(c.SetEndUser(ctx, raftogram.EndUser{Subject: r.Subject, DisplayName: r.Name, Metadata: r.Metadata}))
+	case "getEndUser":
+		return describeUser(c.GetEndUser(ctx, r.Subject))
+	case "setChannelMetadata":
+		channel, err := c.SetChannelMetadata(ctx, r.Channel, r.Metadata)
+		return object{"metadata": channel.GetMetadata()}, err
+	case "conversations":
+		filter := raftogram.ConversationFilter{UnreadOnly: r.UnreadOnly, Metadata: r.Metadata}
+		return collect(c.Conversations(ctx, filter), func(each *raftogram.Conversation) object {
+			return object{"channel": each.GetChannel().GetChannelId(), "text": each.GetLastMessage().GetText()}
+		})
+	case "createConversationsHook":
+		id, secret, err := c.CreateConversationsHook(ctx, r.Name, r.URL)
+		return object{"id": id, "secret": secret}, err
 	case "openDirect":
 		channel, err := c.OpenDirect(ctx, r.Users...)
 		return object{"channel": channel.GetChannelId()}, err
@@ -120,6 +135,37 @@ func (r *request) run(ctx context.Context, c *raftogram.Client) (any, error) {
 		return object{"topic": response.GetChannel().GetTopic()}, err
 	}
 	return nil, fmt.Errorf("unknown op %q", r.Op)
+}
+
+func (r *request) createPrivate(ctx context.Context, c *raftogram.Client) (*raftogram.Channel, error) {
+	if r.Metadata == nil && !r.SharesReads {
+		return c.CreatePrivateChannel(ctx, r.Name, r.Members...)
+	}
+	return c.CreatePrivateChannelWith(ctx,
+		raftogram.PrivateChannel{Name: r.Name, Members: r.Members, Metadata: r.Metadata, SharesReads: r.SharesReads})
+}
+
+func describeUser(user *raftogram.User, err error) (object, error) {
+	return object{"id": user.GetUserId(), "name": user.GetDisplayName(), "metadata": user.GetMetadata()}, err
+}
+
+func (r *request) subscribeOptions() []raftogram.SubscribeOption {
+	if !r.Presence {
+		return nil
+	}
+	return []raftogram.SubscribeOption{raftogram.WithPresence(raftogram.Presence{
+		OnPresence: func(p raftogram.PresenceChange) {
+			r.emit("event", object{"presence": object{"joined": p.Joined, "left": p.Left, "count": p.Count, "isFirst": p.IsFirst}})
+		},
+		OnSignal: func(s *raftogram.Signal) {
+			r.emit("event", object{"signal": object{"user": s.UserId, "kind": s.Kind, "data": s.Data}})
+		},
+		OnReads: func(marks []*raftogram.ReadMark) {
+			for _, mark := range marks {
+				r.emit("event", object{"read": object{"user": mark.UserId, "sequence": mark.Sequence}})
+			}
+		},
+	})}
 }
 
 func (r *request) pieces(yield func(string, error) bool) {
@@ -186,7 +232,7 @@ func (r *request) send(ctx context.Context, c *raftogram.Client) []object {
 			Kind: raftogram.Kind(pb.MessageKind_value[m.Kind]), Target: m.Target, FileIDs: m.Files,
 			Mentioned: mentioned, InThread: m.InThread, AlsoInChannel: m.AlsoInChannel,
 			Buttons: m.buttons(), AboutChannel: m.About, Layout: string(m.Layout), Streaming: m.IsStreaming,
-			ErasesEarlier: m.ErasesEarlier,
+			ErasesEarlier: m.ErasesEarlier, Metadata: m.Metadata,
 		}))
 	}
 	results := []object{}
@@ -203,9 +249,9 @@ func (r *request) send(ctx context.Context, c *raftogram.Client) []object {
 func (r *request) subscribe(ctx context.Context, c *raftogram.Client) (err error) {
 	var subscription *raftogram.Subscription
 	if r.After == nil {
-		subscription, err = c.SubscribeNew(ctx, r.Channel)
+		subscription, err = c.SubscribeNew(ctx, r.Channel, r.subscribeOptions()...)
 	} else {
-		subscription, err = c.Subscribe(ctx, r.Channel, raftogram.Cursor{Sequence: *r.After, ClusterID: r.ClusterID})
+		subscription, err = c.Subscribe(ctx, r.Channel, raftogram.Cursor{Sequence: *r.After, ClusterID: r.ClusterID}, r.subscribeOptions()...)
 	}
 	if err != nil {
 		return err

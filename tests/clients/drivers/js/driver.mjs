@@ -56,6 +56,20 @@ const messageOf = (channel, message) => ({
   layout: message.layout,
   isStreaming: message.isStreaming,
   isStreamEnd: message.isStreamEnd,
+  metadata: message.metadata,
+});
+
+/** @param {import('raftogram').User} user */
+const userOf = ({ userId, displayName, metadata }) => ({ id: userId, name: displayName, metadata });
+
+/** @param {number} id @returns {import('raftogram').StreamOptions['presence']} */
+const presenceOf = (id) => ({
+  onPresence: (presence) => write({ id, event: { presence } }),
+  onSignal: ({ userId, kind, data }) => write({ id, event: { signal: { user: userId, kind, data } } }),
+  onReads(marks) {
+    for (const { userId, sequence } of marks)
+      write({ id, event: { read: { user: userId, sequence: Number(sequence) } } });
+  },
 });
 
 /** @template T, U @param {AsyncIterable<T>} items @param {(item: T) => U} convert */
@@ -135,6 +149,7 @@ const OPS = {
       afterSequence: after,
       liveOnly: after === undefined,
       clusterId,
+      presence: request.presence && presenceOf(request.id),
       ...options,
     });
     return read(request, stream, (message) => ({ message: messageOf(channel, message) }));
@@ -293,9 +308,25 @@ const OPS = {
   },
   channels: (client, { prefix }, options) =>
     list(client.channels({ prefix, ...options }), ({ channelId }) => channelId),
-  createPrivate: async (client, { name, members }, options) => ({
-    channel: (await client.createPrivateChannel({ name, memberIds: members }, options)).channelId,
+  createPrivate: async (client, { name, members, metadata, sharesReads }, options) => ({
+    channel: (await client.createPrivateChannel({ name, memberIds: members, metadata, sharesReads }, options))
+      .channelId,
   }),
+  setEndUser: async (client, { subject, name, metadata }, options) =>
+    userOf(await client.setEndUser({ subject, displayName: name, metadata }, options)),
+  getEndUser: async (client, { subject }, options) => userOf(await client.getEndUser(subject, options)),
+  setChannelMetadata: async (client, { channel, metadata }, options) => ({
+    metadata: (await client.setChannelMetadata(channel, metadata, options)).metadata,
+  }),
+  conversations: (client, { unreadOnly, metadata }, options) =>
+    list(client.conversations({ unreadOnly, metadata, ...options }), ({ channel, lastMessage }) => ({
+      channel: channel.channelId,
+      text: lastMessage?.text,
+    })),
+  async createConversationsHook(client, { name, url }, options) {
+    const { hookId, secret } = await client.createConversationsHook(name, url, options);
+    return { id: hookId, secret };
+  },
   openDirect: async (client, { users }, options) => ({ channel: (await client.openDirect(users, options)).channelId }),
   addMembers: (client, { channel, users }, options) => client.addMembers(channel, users, options),
   removeMember: (client, { channel, user }, options) => client.removeMember(channel, user, options),

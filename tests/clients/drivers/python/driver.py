@@ -4,6 +4,7 @@ Both modes run the same code. In the first, each call of the blocking client get
 """
 
 import asyncio
+import base64
 import concurrent.futures
 import contextlib
 import inspect
@@ -104,7 +105,29 @@ def describe(message: raftogram.Message) -> Json:
         "layout": message.layout,
         "isStreaming": message.is_streaming,
         "isStreamEnd": message.is_stream_end,
+        "metadata": message.metadata or None,
     }
+
+
+def describe_user(user: raftogram.User) -> Json:
+    return {"id": user.user_id, "name": user.display_name, "metadata": dict(user.metadata) or None}
+
+
+def presence_of(request: Json) -> raftogram.Presence:
+    def report(**event: object) -> None:
+        emit({"id": request["id"], "event": event})
+
+    def on_presence(it: raftogram.PresenceChange) -> None:
+        report(presence={"joined": it.joined, "left": it.left, "count": it.count, "isFirst": it.is_first})
+
+    def on_signal(it: raftogram.Signal) -> None:
+        report(signal={"user": it.user_id, "kind": it.kind, "data": base64.b64encode(it.data).decode()})
+
+    def on_reads(marks: list[raftogram.ReadMark]) -> None:
+        for mark in marks:
+            report(read={"user": mark.user_id, "sequence": mark.sequence})
+
+    return raftogram.Presence(on_presence=on_presence, on_signal=on_signal, on_reads=on_reads)
 
 
 def describe_interaction(it: raftogram.Interaction | raftogram.Invocation | raftogram.AsyncInvocation) -> Json:
@@ -157,6 +180,7 @@ async def send(client: Client, messages: list[Json], timeout: float | None) -> l
             "about_channel_id": message.get("about", ""),
             "layout": message.get("layout", ""),
             "is_streaming": message.get("isStreaming", False),
+            "metadata": message.get("metadata"),
             "timeout": timeout,
         }
         for message in messages
@@ -208,6 +232,8 @@ async def subscribe(client: Client, request: Json, timeout: float | None) -> Non
 
     start = {"after": request["after"]} if "after" in request else {"live_only": True}
     options = {**start, "cluster_id": request.get("clusterId"), "timeout": timeout}
+    if request.get("presence"):
+        options["presence"] = presence_of(request)
     await Reader(request).read(to_event, client.subscribe, request["channel"], **options)
 
 
@@ -371,8 +397,24 @@ async def perform(request: Json) -> object:
             channels = await collect(client.channels(request.get("prefix", ""), timeout=timeout))
             return [each.channel_id for each in channels]
         case "createPrivate":
-            created = await call(client.create_private_channel, request.get("name", ""), request.get("members", []))
-            return {"channel": created.channel_id}
+            more = {"metadata": request.get("metadata"), "shares_reads": request.get("sharesReads", False)}
+            name, members = request.get("name", ""), request.get("members", [])
+            return {"channel": (await call(client.create_private_channel, name, members, **more)).channel_id}
+        case "setEndUser":
+            more = {"display_name": request.get("name", ""), "metadata": request.get("metadata")}
+            return describe_user(await call(client.set_end_user, request["subject"], **more))
+        case "getEndUser":
+            return describe_user(await call(client.get_end_user, request["subject"]))
+        case "setChannelMetadata":
+            changed = await call(client.set_channel_metadata, channel, request["metadata"])
+            return {"metadata": dict(changed.metadata) or None}
+        case "conversations":
+            unread_only, metadata = request.get("unreadOnly", False), request.get("metadata")
+            found = await collect(client.conversations(unread_only=unread_only, metadata=metadata, timeout=timeout))
+            return [{"channel": each.channel.channel_id, "text": each.last_message.text} for each in found]
+        case "createConversationsHook":
+            hook = await call(client.create_conversations_hook, request["name"], request["url"])
+            return {"id": hook.hook_id, "secret": hook.secret}
         case "openDirect":
             return {"channel": (await call(client.open_direct, request.get("users", []))).channel_id}
         case "addMembers":
