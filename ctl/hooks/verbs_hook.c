@@ -142,7 +142,8 @@ static int run_add(struct cluster *cluster, const struct arguments *arguments)
         return add_incoming(cluster, arguments);
     }
     SCOPED(buf) url = {};
-    int code = read_secret_operand(cluster, arguments->operands[arguments->operand_count - 1], &url);
+    int code =
+        read_secret_operand(cluster, arguments->operands[arguments->operand_count - 1], &url);
     return code != 0 ? code : add_outgoing(cluster, arguments, buf_text(&url));
 }
 
@@ -183,7 +184,8 @@ static void add_row(struct table *table, const void *item)
 static int run_list(struct cluster *cluster, const struct arguments *arguments)
 {
     if (arguments->operand_count < 2 && arguments->creator == NULL && !is_for_all(arguments)) {
-        complain("hook list wants CHANNEL or -creator USER, or -all-conversations; see raftogramctl hook -h");
+        complain("hook list wants CHANNEL or -creator USER, or -all-conversations; see "
+                 "raftogramctl hook -h");
         return EXIT_USAGE;
     }
     Raftogram__V1__ListHooksRequest request = RAFTOGRAM__V1__LIST_HOOKS_REQUEST__INIT;
@@ -421,7 +423,8 @@ static int run_hook(struct cluster *cluster, const struct arguments *arguments)
 {
     static const struct action actions[] = {
         {"add", "CHANNEL NAME [URL|-]", 2, 3, OPTION(FORMAT) | OPTION(ALL_CONVERSATIONS), run_add},
-        {"list", "CHANNEL or -creator USER", 0, 1, OPTION(CREATOR) | OPTION(ALL_CONVERSATIONS), run_list},
+        {"list", "CHANNEL or -creator USER", 0, 1, OPTION(CREATOR) | OPTION(ALL_CONVERSATIONS),
+         run_list},
         {"remove", "ID", 1, 1, 0, run_remove},
         {"adopt", "ID [URL|-]", 1, 2, 0, run_adopt},
         {"test", "URL|- [TEXT], or ID [TEXT] -channel C", 1, 2, OPTION(CHANNEL), run_test},
@@ -437,7 +440,8 @@ static int run_hook(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_hook = {
     .name = "hook",
-    .synopsis = "add|list|remove|adopt|test ARGUMENT... [-format F] [-channel C] [-creator U] [-all-conversations]",
+    .synopsis = "add|list|remove|adopt|test ARGUMENT... [-format F] [-channel C] [-creator U] "
+                "[-all-conversations]",
     .summary = "Manages a channel's webhooks",
     .help =
         "  add CHANNEL NAME            creates an incoming hook, and prints its URL\n"
@@ -449,7 +453,8 @@ const struct verb verb_hook = {
         "                              an end user; it needs `access`\n"
         "  list CHANNEL                the hooks, and how far each has delivered\n"
         "  list -creator USER          a person's hooks in all channels; another's need `users`\n"
-        "  list -all-conversations     your hooks for all conversations; with `users`, everybody's\n"
+        "  list -all-conversations     your hooks for all conversations; with `users`, "
+        "everybody's\n"
         "  remove ID                   ends a hook\n"
         "  adopt ID [URL|-]            makes a paused hook yours, with the same secret; an\n"
         "                              outgoing one posts to URL from then on\n"

@@ -9,6 +9,7 @@
 
 #include "chat/accounts/account_changes.h"
 #include "chat/channels/channel_news.h"
+#include "chat/channels/private_log.h"
 #include "chat/chat.h"
 #include "chat/holds/hold_cache.h"
 #include "chat/messages/known_ids.h"
@@ -125,6 +126,7 @@ struct chat {
     struct overlay overlay;
     struct pages pages;
     struct erased_log erased_log;
+    struct private_log private_log;
     struct channel_news news;
     struct channel_news changes;
     struct channel_news arrivals;

@@ -57,7 +57,7 @@ static const struct record_field change_fields[] = {
     RECORD_BYTES(global_hook_change, former_creator, ACCOUNT_SUBJECT_BYTES_MAX),
     RECORD_NUMBER(global_hook_change, share),
     RECORD_BYTES(global_hook_change, reports, COMMAND_PAYLOAD_BYTES_MAX),
-    RECORD_BYTES(global_hook_change, positions, GLOBAL_POSITIONS_MAX * REPORT_BYTES),
+    RECORD_BYTES(global_hook_change, positions, GLOBAL_POSITIONS_MAX *REPORT_BYTES),
 };
 
 void global_hook_append_command(const struct global_hook_change *change, struct command command,
@@ -104,7 +104,8 @@ bool global_reports_next(struct bytes *list, struct global_report *out)
     const uint8_t *item = take_item(list, REPORT_BYTES);
     if (item != NULL) {
         const uint8_t *numbers = item + HOOK_ID_BYTES;
-        *out = (struct global_report){item, load_u64(numbers), load_u64(numbers + sizeof(uint64_t))};
+        *out =
+            (struct global_report){item, load_u64(numbers), load_u64(numbers + sizeof(uint64_t))};
     }
     return item != NULL;
 }

@@ -167,7 +167,7 @@ const struct record_type global_position_record = {
     .value = {VALUE_STRUCT(global_position, global_position_fields)},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; the hook delivers the channel's messages again",
-    .on_erasure = POLICY_CHANGED("it goes with its hook"),
+    .on_erasure = POLICY_UNRELATED,
     .on_channel_deletion = POLICY_REMOVED,
     .on_restore = RESTORE_KEEPS,
     .is_orphan = has_lost_its_hook,
@@ -240,6 +240,7 @@ const struct record_type past_periods_record = {
 };
 
 const struct record_type *const hook_records[] = {
-    &hook_record, &hook_position_record, &hook_list_record, &hook_counts_record,
-    &hook_secret_record, &global_position_record, &global_sweep_record, &past_periods_record, NULL,
+    &hook_record,         &hook_position_record, &hook_list_record,
+    &hook_counts_record,  &hook_secret_record,   &global_position_record,
+    &global_sweep_record, &past_periods_record,  NULL,
 };

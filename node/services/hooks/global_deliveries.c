@@ -112,8 +112,8 @@ void global_deliveries_report(struct global_deliveries *globals, struct buf *rep
 {
     size_t left = GLOBAL_POSITIONS_MAX;
     for (size_t i = 0; i < globals->count; i++) {
-        left -= global_feed_report_positions(globals->feeds[i], left / (globals->count - i),
-                                             positions);
+        left -=
+            global_feed_report_positions(globals->feeds[i], left / (globals->count - i), positions);
         global_feed_report(globals->feeds[i], reports, gauges);
     }
 }

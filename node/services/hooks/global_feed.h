@@ -12,8 +12,8 @@
 
 #define FEED_CHANNELS_MAX 16384 /* in memory; a scan finds the others later */
 #define FEED_REQUESTS_MAX 64
-#define FEED_REQUEST_BYTES (4u << 20) /* no request starts while so many are in flight */
-#define FEED_OUTAGE_FAILURES 16       /* in a row, after which the receiver counts as down */
+#define FEED_REQUEST_BYTES (4u << 20)      /* no request starts while so many are in flight */
+#define FEED_OUTAGE_FAILURES 16            /* in a row, after which the receiver counts as down */
 #define FEED_OUTAGE_PACE_NS (NS_PER_S / 4) /* between two retries during an outage */
 
 struct global_feed;

@@ -204,7 +204,8 @@ static void incoming_start(struct work *work)
 static bool incoming_prepare(struct work *work)
 {
     const Raftogram__V1__CreateIncomingHookRequest *request = (const void *)work->call->request;
-    return prepare_creation(work, dispatch_channel_id_fault(request->channel_id), request->name, incoming_start);
+    return prepare_creation(work, dispatch_channel_id_fault(request->channel_id), request->name,
+                            incoming_start);
 }
 
 static void incoming_applied(struct work *work)
@@ -233,7 +234,8 @@ static void outgoing_submit(struct work *work)
     char origin[OUTBOUND_ORIGIN_BYTES_MAX];
     bool is_slack = request->format == RAFTOGRAM__V1__HOOK_FORMAT__SLACK;
     const bool is_global = request->all_conversations;
-    if ((!is_global && !find_channel_for_creation(work, request->channel_id, HOOK_JSON, &channel)) ||
+    if ((!is_global &&
+         !find_channel_for_creation(work, request->channel_id, HOOK_JSON, &channel)) ||
         !check_url(work, request->url, origin)) {
         return;
     }
@@ -736,15 +738,18 @@ const struct method_row hook_methods[] = {
            METHOD_WRITES | METHOD_AUDITED, incoming_prepare, incoming_applied,
            .action = CHANNEL_POST_BY_HOOK, .activity = "Changing a webhook"),
     METHOD(CREATE_OUTGOING_HOOK, "CreateOutgoingHook", AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_CHANNEL_OPTIONAL, outgoing_prepare, outgoing_applied, .event = creation_event,
-           .action = CHANNEL_READ_BY_HOOK, .activity = "Changing a webhook"),
+           METHOD_WRITES | METHOD_AUDITED | METHOD_CHANNEL_OPTIONAL, outgoing_prepare,
+           outgoing_applied, .event = creation_event, .action = CHANNEL_READ_BY_HOOK,
+           .activity = "Changing a webhook"),
     METHOD(LIST_HOOKS, "ListHooks", AUTH_MANAGE | AUTH_CREATE, METHOD_CHANNEL_OPTIONAL,
            list_prepare, work_finish_with_outcome, list_read, .action = CHANNEL_MANAGE_HOOKS),
     METHOD(DELETE_HOOK, "DeleteHook", AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_LISTS | METHOD_AUDITED | METHOD_NO_ALLOWANCE, delete_prepare,
-           named_applied, .event = deletion_event, .action = CHANNEL_DELETE_HOOK, .activity = "Changing a webhook"),
+           named_applied, .event = deletion_event, .action = CHANNEL_DELETE_HOOK,
+           .activity = "Changing a webhook"),
     METHOD(ADOPT_HOOK, "AdoptHook", AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_LISTS | METHOD_AUDITED, adopt_prepare, named_applied, .event = adoption_event,
-           .action = CHANNEL_MANAGE_HOOKS, .activity = "Changing a webhook"),
+           METHOD_WRITES | METHOD_LISTS | METHOD_AUDITED, adopt_prepare, named_applied,
+           .event = adoption_event, .action = CHANNEL_MANAGE_HOOKS,
+           .activity = "Changing a webhook"),
     {0},
 };

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BATCH_MAX 32        /* woken hooks that are taken from the hub at a time */
+#define BATCH_MAX 32 /* woken hooks that are taken from the hub at a time */
 /* Hooks whose last attempt failed share half of the requests and half of the memory, so that dead
  * receivers leave room for the others. */
 #define REQUESTS_MAX (2 * (size_t)HOOKS_OUTGOING_MAX)
@@ -54,7 +54,7 @@ struct deliveries {
     struct hub_listener listener;
     struct hub_subscription changes; /* of the set of hooks */
     struct hub_subscription traffic;
-    uint64_t reconcile_ns;           /* UINT64_MAX: the deliveries match that set */
+    uint64_t reconcile_ns; /* UINT64_MAX: the deliveries match that set */
     struct ordered all;
     struct ordered timers;
     struct fair_queue queues[2];         /* by is_retry: their creators take turns */
@@ -96,7 +96,8 @@ static struct share *share_of(const struct delivery *delivery, bool is_retry)
 static void start_timer(struct delivery *delivery, uint64_t wait_ns)
 {
     struct deliveries *deliveries = delivery->deliveries;
-    store_u64_be(delivery->time_key, clock_monotonic_ns(deliveries->outlet.options.clock) + wait_ns);
+    store_u64_be(delivery->time_key,
+                 clock_monotonic_ns(deliveries->outlet.options.clock) + wait_ns);
     memcpy(delivery->time_key + sizeof(uint64_t), delivery->copy.id, HOOK_ID_BYTES);
     delivery->by_time.key = (struct bytes){delivery->time_key, sizeof(delivery->time_key)};
     ordered_insert(&deliveries->timers, &delivery->by_time);
@@ -203,7 +204,8 @@ static int start_request(struct delivery *delivery, const struct fetch_request *
     if (await_capacity(delivery)) {
         return 0;
     }
-    int rc = poster_start(deliveries->outlet.poster, request, take_response, delivery, &delivery->post);
+    int rc =
+        poster_start(deliveries->outlet.poster, request, take_response, delivery, &delivery->post);
     if (rc == 0) {
         delivery->is_retry = is_failing(delivery);
         deliveries->requests[delivery->is_retry]++;
@@ -246,7 +248,8 @@ static bool pass_unreadable(struct delivery *delivery, const struct channel_info
         hook_progress_pass(progress, channel->floor - 1);
     } else if (progress->sequence + 1 < channel->first_sequence) {
         hook_outlet_pass_trimmed(&delivery->deliveries->outlet, &delivery->copy,
-                                 delivery->copy.hook.channel_id, progress, channel->first_sequence - 1);
+                                 delivery->copy.hook.channel_id, progress,
+                                 channel->first_sequence - 1);
     } else {
         return false;
     }
@@ -268,7 +271,8 @@ static int check(struct delivery *delivery, struct channel_info *channel)
     int rc = read_hook(delivery);
     struct principal *creator = NULL;
     if (rc == 0) {
-        rc = hook_check(delivery->deliveries->outlet.options.dispatch, &delivery->copy.hook, channel, &creator);
+        rc = hook_check(delivery->deliveries->outlet.options.dispatch, &delivery->copy.hook,
+                        channel, &creator);
     }
     principal_drop(creator);
     return rc;
@@ -559,8 +563,9 @@ int deliveries_create(const struct deliveries_options *options, struct deliverie
     dispatch_get_cluster_id(options->dispatch, deliveries->outlet.cluster_id);
     hub_listener_init(chat_hub(deliveries->outlet.chat), &deliveries->listener, ring);
     deliveries->listener.is_internal = true;
-    int rc =
-        poster_create(mailbox_fd(options->bell), deliveries->requests_max + deliveries->globals.requests_max, &deliveries->outlet.poster);
+    int rc = poster_create(mailbox_fd(options->bell),
+                           deliveries->requests_max + deliveries->globals.requests_max,
+                           &deliveries->outlet.poster);
     if (rc == 0) {
         rc = hub_add(&deliveries->listener, &deliveries->changes, HUB_HOOKS, 0);
     }

@@ -4,8 +4,10 @@ import { after, before, describe, test } from 'node:test';
 import { Webhook } from 'standardwebhooks';
 import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
+import { ctl } from '../lib/ctl.mjs';
 import { addEndUser, backendToken, createApplicationTeam, createRoom } from '../lib/end_users.mjs';
 import { HookReceiver } from '../lib/hook_receiver.mjs';
+import { saveSecret } from '../lib/logins.mjs';
 
 /** @typedef {{authorization: string}} Header */
 
@@ -213,6 +215,19 @@ describe('a hook for all conversations', () => {
       events.map((/** @type {any} */ { actorId, method }) => `${actorId} ${method}`),
       ['root DeleteHook', 'backend CreateOutgoingHook'],
     );
+  });
+
+  test('raftogramctl adds, lists and removes it', async () => {
+    const env = { RAFTOGRAM_TOKEN_FILE: saveSecret(team.cluster.dir, 'backend-token', backendToken(team)) };
+    /** @type {(args: string[], code?: number) => Promise<{stdout: string, stderr: string}>} */
+    const hook = (args, code = 0) => ctl(['hook', ...args, '-addr', team.cluster.knownLeader.grpc], { env, code });
+    const url = `${receiver.origin}/ctl`;
+    assert.match((await hook(['add', '-all-conversations', 'a', 'Shop', url], 2)).stderr, /no CHANNEL/);
+    assert.match((await hook(['add', '--all-conversations', 'Shop', url])).stdout, /^whsec_/);
+    const { stdout } = await hook(['list', '-all-conversations']);
+    const [, hookId] = stdout.match(/^(\w{32}) +Shop +all conversations +http:/m) ?? assert.fail(stdout);
+    await hook(['remove', hookId]);
+    assert.deepEqual(await list(backend), []);
   });
 
   test("it ends with a response of 410, and with its creator's erasure", async (context) => {

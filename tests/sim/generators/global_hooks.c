@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define HOOKS 6
-#define FIRST_ID 200 /* shares.c has the lower ones */
+#define FIRST_ID TEAM_UPLOADS /* shares.c creates the lower ones, and counts these too */
 
 struct model {
     uint8_t created_count;
@@ -70,8 +70,7 @@ static void follow_positions(struct model *model, const struct team_entry *entry
         for (int i = 0; i < TEAM_CHANNELS; i++) {
             uint64_t *position = &model->positions[report.id[0] - FIRST_ID][i];
             if (team_life(&entry->after->channels[i]) == report.life &&
-                report.sequence > *position &&
-                model->creators[report.id[0] - FIRST_ID].size > 0 &&
+                report.sequence > *position && model->creators[report.id[0] - FIRST_ID].size > 0 &&
                 team_is_found(chat_get_record(entry->reference, conversation, NULL))) {
                 *position = report.sequence;
             }

@@ -268,9 +268,9 @@ static enum command_outcome change_global(struct fixture *f, unsigned number, co
 static enum command_outcome act_on_global(struct fixture *f, enum global_hook_operation operation,
                                           unsigned number, const char *creator, const char *former)
 {
-    return change_global(
-        f, number, creator,
-        (struct global_hook_change){.operation = operation, .former_creator = bytes_of_text(former)});
+    return change_global(f, number, creator,
+                         (struct global_hook_change){.operation = operation,
+                                                     .former_creator = bytes_of_text(former)});
 }
 
 /* Returns the position afterwards. */
@@ -283,7 +283,8 @@ static uint64_t report_global(struct fixture *f, unsigned number, uint64_t life,
     const struct global_hook_change what = {.operation = GLOBAL_HOOK_PROGRESS,
                                             .positions = buf_bytes(&list)};
     assert_int_equal(change_global(f, 0, "", what), COMMAND_OK);
-    assert_int_equal(CHAT_READ(f->chat, NULL, &position, global_position_record, life, id.bytes), 0);
+    assert_int_equal(CHAT_READ(f->chat, NULL, &position, global_position_record, life, id.bytes),
+                     0);
     return position.sequence;
 }
 
