@@ -221,7 +221,7 @@ const struct record_type standing_record = {
     .close_gap = disable_subjects,
     .if_gap = "a disabled subject that has no account, and that no message or record names, must "
               "be disabled again",
-    .on_erasure = POLICY_KEPT("the id stays disabled and taken"),
+    .on_erasure = POLICY_CHANGED("the id stays disabled and taken; an end user's subject is freed"),
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
 };

@@ -97,7 +97,9 @@ static enum command_outcome list_newcomers(struct step *step)
                                 records_is_end_user_subject(records, subject))) {
             return COMMAND_USER_NOT_FOUND;
         }
-        if (has_flag(step, CONVERSATION_IS_DIRECT) && records_is_end_user(records, subject)) {
+        /* Their only direct channels are those that carry their presses of a bot's buttons. */
+        if (has_flag(step, CONVERSATION_IS_DIRECT) && !is_sender &&
+            records_is_end_user(records, subject)) {
             return COMMAND_IS_END_USER;
         }
         step->entries[step->entry_count++] = entry;

@@ -2,6 +2,7 @@
 #include "chat/end_users/apply_end_users.h"
 
 #include "base/errors.h"
+#include "chat/attention/apply_shared.h"
 #include "chat/hooks/apply_periods.h"
 
 static const struct bytes none = {0};
@@ -143,13 +144,15 @@ int apply_end_user(struct chat *chat, const struct command *command, struct comm
 
 /* ---- channels ---- */
 
-/* A channel that is being created is not found yet. */
-static uint64_t find_last_sequence(struct member_list *members)
+/* Nobody mentions a customer to answer them. */
+static void notify_of_all(struct member_list *members, struct bytes id)
 {
-    struct overlay_channel *channel = NULL;
-    const int rc = apply_find_kept_channel(members->records.chat, members->stored_id, &channel);
-    records_fail(&members->records, rc == ERR_NOT_FOUND ? 0 : rc);
-    return rc == 0 ? channel->state.last_sequence : 0;
+    const struct attended at = {
+        .records = &members->records, .life = members->life, .stored_id = members->stored_id};
+    const struct reader_key reader = reader_key_of(id);
+    struct channel_settings settings = joins_get(&at, &reader, false);
+    settings.notify = ATTENTION_ALL;
+    joins_put(&at, &reader, settings);
 }
 
 void end_users_note_member(struct member_list *members, struct bytes id, bool is_added)
@@ -158,15 +161,13 @@ void end_users_note_member(struct member_list *members, struct bytes id, bool is
     if (!records_is_end_user(records, id)) {
         return;
     }
+    if (is_added && (members->conversation.flags & CONVERSATION_IS_DIRECT) == 0) {
+        notify_of_all(members, id);
+    }
     struct end_user_channel channel;
     RECORDS_GET(records, &channel, end_user_channel_record, members->life);
     if (channel.count == (is_added ? 0 : 1)) {
         records_end_period(records, members->life, members->stored_id);
-    }
-    if (is_added && channel.count == 0) {
-        channel = (struct end_user_channel){.first_sequence = find_last_sequence(members) + 1};
-    } else if (!is_added && channel.count == 1) {
-        channel.last_sequence = find_last_sequence(members);
     }
     channel.count = is_added ? channel.count + 1 : channel.count - (channel.count > 0);
     RECORDS_PUT(records, &channel, end_user_channel_record, members->life);

@@ -39,11 +39,9 @@ RECORD_TYPE(end_user_subject_record, struct bytes, const uint8_t subject[ACCOUNT
 /* An index of the erased ones. */
 RECORD_TYPE(erased_end_user_record, struct bytes, struct bytes user_id);
 
-/* Which messages of a private channel were written while it had an end user. */
+/* How many end users a private channel has. */
 struct end_user_channel {
-    uint64_t count;          /* of the end users who are members now */
-    uint64_t first_sequence; /* the first one since the count last rose from 0 */
-    uint64_t last_sequence;  /* while the count is 0: the last one before it fell to 0 */
+    uint64_t count;
 };
 /* It exists for each channel with CONVERSATION_HAS_END_USERS. */
 RECORD_TYPE(end_user_channel_record, struct end_user_channel, uint64_t life);

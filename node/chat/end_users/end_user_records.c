@@ -99,8 +99,6 @@ const struct record_type erased_end_user_record = {
 
 static const struct record_field channel_fields[] = {
     RECORD_NUMBER(end_user_channel, count),
-    RECORD_NUMBER(end_user_channel, first_sequence),
-    RECORD_NUMBER(end_user_channel, last_sequence),
 };
 
 static uint64_t count_members(struct checker *checker, uint64_t life)
@@ -115,7 +113,6 @@ static uint64_t count_members(struct checker *checker, uint64_t life)
     return count;
 }
 
-/* If the record is lost, no earlier message counts as written while there was an end user. */
 static void reconcile_channels(struct checker *checker)
 {
     CHECKER_EACH (checker, record, conversation_record) {
@@ -129,11 +126,6 @@ static void reconcile_channels(struct checker *checker)
         const bool has_flag = (conversation.flags & CONVERSATION_HAS_END_USERS) != 0;
         if (channel == NULL || (count == 0 && !is_found && !has_flag)) {
             continue;
-        }
-        if (!is_found || (counted.count == 0 && count > 0)) {
-            counted = (struct end_user_channel){.first_sequence = channel->last_sequence + 1};
-        } else if (counted.count > 0 && count == 0) {
-            counted.last_sequence = channel->last_sequence;
         }
         counted.count = count;
         CHECKER_REQUIRE(checker, &counted, end_user_channel_record, life);
@@ -150,8 +142,7 @@ const struct record_type end_user_channel_record = {
     .key = {KEY_TAG("Vr"), KEY_LIFE},
     .value = {VALUE_STRUCT(end_user_channel, channel_fields)},
     .on_export = NOT_EXPORTED,
-    .if_lost = "counted again; a hook for all conversations skips the channel's undelivered "
-               "messages",
+    .if_lost = "counted again; nothing is lost",
     .reconcile = reconcile_channels,
     .on_erasure = POLICY_UNRELATED,
     .on_channel_deletion = POLICY_REMOVED,

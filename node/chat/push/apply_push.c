@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "chat/apply_record_access.h"
+#include "chat/end_users/apply_end_users.h"
 #include "chat/push/push.h"
 
 #include <string.h>
@@ -79,12 +80,21 @@ static void replace(struct record_access *records, const struct push_id *id, str
     buf_finish(&list);
 }
 
+static bool find_session(struct record_access *records, const struct push_change *change,
+                         struct account_token *out)
+{
+    return records_get_token(records, change->session.data, out) && out->kind == ACCOUNT_SESSION &&
+           bytes_equal(out->owner, change->user_id);
+}
+
+/* An end user has no session, so their subscription lasts until it is removed or they are disabled.
+ */
 static enum command_outcome subscribe(struct record_access *records,
                                       const struct push_change *change, const struct push_id *id)
 {
-    struct account_token session;
-    if (!records_get_token(records, change->session.data, &session) ||
-        session.kind != ACCOUNT_SESSION || !bytes_equal(session.owner, change->user_id) ||
+    struct account_token session = {0};
+    if ((!records_is_end_user(records, change->user_id) &&
+         !find_session(records, change, &session)) ||
         records_get_standing(records, change->user_id).is_disabled != 0 ||
         settle_key(records, change->key).size == 0) {
         return COMMAND_ACCOUNT_CHANGED;

@@ -1,4 +1,5 @@
 /* raftogram.v1.Push: the cluster's key, and the caller's subscriptions. */
+#include "auth/guest.h"
 #include "auth/web_push.h"
 #include "base/base64.h"
 #include "base/errors.h"
@@ -31,7 +32,8 @@ static bool check_caller(struct work *work)
         return work_fail(work, DISPATCH_FAILED_PRECONDITION, "PUSH_DISABLED",
                          "Web Push is off: set push.contact");
     }
-    if (principal == NULL || principal->standing.token_kind != ACCOUNT_SESSION) {
+    const bool has_session = principal != NULL && principal->standing.token_kind == ACCOUNT_SESSION;
+    if (!has_session && !principal_is_end_user(principal)) {
         return work_fail(work, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
                          "Web Push needs a session of an account: log in");
     }

@@ -5,6 +5,7 @@
 #include "base/table_hash.h"
 #include "base/thread.h"
 #include "chat/accounts/account_queries.h"
+#include "chat/end_users/end_user.h"
 #include "chat/messages/records.h"
 #include "chat/scheduled/failures.h"
 #include "chat/scheduled/reminder.h"
@@ -165,7 +166,7 @@ static bool is_restricted(struct dispatch *dispatch, const struct account *accou
     return has_need;
 }
 
-/* A salvage may have lost the session without ending the subscription. */
+/* A salvage may have lost the session without ending the subscription. An end user has none. */
 static int check_account(const struct push_term *term, const char *user_id,
                          const struct push_subscription *subscription, bool is_test,
                          bool *is_off_hours)
@@ -174,7 +175,7 @@ static int check_account(const struct push_term *term, const char *user_id,
     SCOPED(buf) memory = {};
     struct account_token session;
     struct account account;
-    int rc = push_is_expired(subscription, term->now_ms)
+    int rc = push_is_expired(subscription, term->now_ms) || end_user_is_id(bytes_of_text(user_id))
                  ? 0
                  : chat_find_token(chat, subscription->session.data, &memory, &session);
     rc = rc == 0 ? chat_find_account(chat, bytes_of_text(user_id), &memory, &account) : rc;

@@ -1,19 +1,24 @@
-// What an end user can reach through IRC, MCP, Slack's API, SCIM and the HTTP routes, and where their token is refused.
+// What an end user can reach through IRC, MCP, Slack's API, SCIM and the HTTP routes, and what a bot's buttons and
+// Web Push do for them.
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { Conversations } from '../lib/conversations.mjs';
-import { APPLICATION_ROLES, addEndUser, createRoom, endUserToken } from '../lib/end_users.mjs';
+import { APPLICATION_ROLES, addEndUser, callAsBackend, createRoom, endUserToken } from '../lib/end_users.mjs';
 import { download, post, upload } from '../lib/files.mjs';
 import { exchange } from '../lib/http.mjs';
 import { ALL_CAPS, IrcClient } from '../lib/irc.mjs';
 import { callTool, request as requestMcp } from '../lib/mcp.mjs';
+import { PushService } from '../lib/push_service.mjs';
 import { sharedTeam } from '../lib/shared_team.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
 
 // Every name and text outside the end user's room has this word.
 const SECRET = /hidden/i;
 const PICTURE = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==';
+
+const pushService = await PushService.start();
+after(() => pushService.close());
 
 let customer;
 let room;
@@ -24,7 +29,12 @@ const { team, users, call, say } = sharedTeam(
     size: 1,
     irc: true,
     auth: APPLICATION_ROLES,
-    extra: 'mcp: {enabled: true}\nslack: {enabled: true}\nscim: {enabled: true}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}',
+    extra: `mcp: {enabled: true}
+slack: {enabled: true}
+scim: {enabled: true}
+search: {enabled: true}
+files: {quota: 1MiB}
+push: ${JSON.stringify(pushService.settings())}`,
   },
   async () => {
     await Promise.all([team.addBot('ann', ['agent']), team.addBot('bob', ['agent'])]);
@@ -109,6 +119,35 @@ test('an end user gets only the files and pictures of their room', async () => {
     return (await exchange(team.node, user.avatarUrl, { headers })).status;
   };
   assert.deepEqual([await statusOfPicture('ann'), await statusOfPicture('bob')], [200, 404]);
+});
+
+test("an end user presses a bot's button, and the bot gets it", async () => {
+  const buttons = [{ actionId: 'rate', label: 'Good', value: '5' }];
+  const { sequence } = await say('ann', room, 'How was it?', { buttons });
+  const { channelId } = await call(customer.header, 'PressButton', { channelId: room, sequence, actionId: 'rate' });
+  const [press] = (await call('ann', 'ReadHistory', { channelId })).messages;
+  assert.deepEqual([press.authorId, press.interaction.value], [customer.userId, '5']);
+});
+
+test('a policy does not tell an end user who may post', async () => {
+  const channelId = await createRoom(team, [customer.userId]);
+  await callAsBackend(team, 'SetChannelPolicy', { channelId, policy: { posting: 'RESTRICTED', posterIds: ['bob'] } });
+  const { channels } = await call(customer.header, 'ListChannels', {});
+  const { policy } = channels.find((channel) => channel.channelId === channelId);
+  assert.deepEqual([policy.posting, policy.posterIds], ['RESTRICTED', []]);
+});
+
+test('every answer is pushed to an end user, until they are banned', async () => {
+  const { userId, header } = await addEndUser(team, 'c:3');
+  const channelId = await createRoom(team, [userId, 'ann']);
+  const device = pushService.subscribe();
+  await call(header, 'RegisterPush', device.subscription);
+  await say('ann', channelId, 'your parcel is here');
+  const [{ json }] = await device.received(1);
+  assert.deepEqual([json.channelId, json.body], [channelId, 'ann: your parcel is here']);
+
+  for (const isDisabled of [true, false]) await callAsBackend(team, 'SetDisabled', { userId, isDisabled });
+  assert.equal(await outcomeOf(call(header, 'TestPush', {})), 'NOT_FOUND PUSH_NOT_REGISTERED');
 });
 
 test('a token with end_user is refused without accounts', async (t) => {

@@ -265,8 +265,9 @@ static void disable(struct samples *samples, const char *id, struct coverage *co
 
 static void test_an_erasure_leaves_what_the_rows_say(void **state)
 {
-    static const char *const ids[] = {"ann",     "bob",    "olga2",   "careful",  "hesitant",
-                                      "visitor", "mailed", "shipper", "latecomer"};
+    static const char *const ids[] = {
+        "ann",     "bob",    "olga2",   "careful",   "hesitant",
+        "visitor", "mailed", "shipper", "latecomer", "eu--000000000000000000000001"};
     struct coverage coverage = {0};
     for (size_t i = 0; i < 2 * RECORD_COUNT(ids); i++) {
         const char *id = ids[i / 2];
