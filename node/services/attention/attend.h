@@ -5,6 +5,7 @@
 #include "chat/attention/attention_queries.h"
 #include "chat/messages/content.h"
 #include "dispatch/handler.h"
+#include "services/attention/attention.h"
 
 /* Completes, checks and prepares a COMMAND_ATTEND. False: the call has been ended. */
 [[nodiscard]] bool attend_prepare(struct work *work, const char *channel_id, const char *person_id,
@@ -23,19 +24,5 @@ char *page_token_of(struct arena *arena, const struct inbox_position *position);
 
 void thread_fill(struct arena *arena, const struct thread_summary *summary, uint64_t root,
                  Raftogram__V1__Thread *out);
-
-/* A message as it is now, for a response. What it points to lives until the call ends. */
-struct current_message {
-    Raftogram__V1__StoredMessage *message; /* without its payload once it was edited */
-    char *text;
-    char *editor_id;   /* NULL: the author wrote the text */
-    size_t bytes;      /* about what it takes in a response */
-    size_t held_bytes; /* of the whole messages, which stay in memory */
-};
-/* Cuts the text to `text_bytes_max`. The call must not use work->kept for anything else.
- * Errors: ERR_NOT_FOUND, those of the store. */
-[[nodiscard]] int current_message_load(struct work *work, const struct channel_info *channel,
-                                       uint64_t sequence, size_t text_bytes_max,
-                                       struct current_message *out);
 
 #endif

@@ -3,6 +3,7 @@
 #define RAFTOGRAM_SERVICES_ATTENTION_H
 
 #include "base/buf.h"
+#include "dispatch/handler.h"
 
 struct channel_info;
 struct chat;
@@ -39,5 +40,19 @@ bool attention_prepare_addition(struct work *work);
 bool attention_prepare_removal(struct work *work);
 /* Responds to a ListChannelMembers. */
 void attention_list_members(struct work *work, const struct channel_info *channel);
+
+/* A message as it is now, for a response. What it points to lives until the call ends. */
+struct current_message {
+    Raftogram__V1__StoredMessage *message; /* without its payload once it was edited */
+    char *text;
+    char *editor_id;   /* NULL: the author wrote the text */
+    size_t bytes;      /* about what it takes in a response */
+    size_t held_bytes; /* of the whole messages, which stay in memory */
+};
+/* Cuts the text to `text_bytes_max`. The call must not use work->kept for anything else.
+ * Errors: ERR_NOT_FOUND, those of the store. */
+[[nodiscard]] int current_message_load(struct work *work, const struct channel_info *channel,
+                                       uint64_t sequence, size_t text_bytes_max,
+                                       struct current_message *out);
 
 #endif

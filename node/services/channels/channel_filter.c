@@ -56,7 +56,8 @@ int channel_filter_init(struct channel_filter *filter, const struct work *work, 
         .has_private = wants_kind(request, KIND(PRIVATE)),
         .has_direct = wants_kind(request, KIND(DIRECT)),
         .skips_end_users =
-            has_query && member_id.size == 0 && !work_is_granted(work, AUTH_PRIVATE_ACCESS),
+            has_query && member_id.size == 0 &&
+            !channel_access_allows_all_private(work->dispatch, &work->call->caller, CHANNEL_READ),
     };
     if (member_id.size == 0) {
         return 0;

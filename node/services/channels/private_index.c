@@ -124,7 +124,8 @@ static int add_new(struct private_ids *ids, struct chat *chat)
     struct bytes rest = buf_bytes(&list);
     for (struct bytes id; rc == 0 && account_list_next(&rest, &id);) {
         struct channel_info channel;
-        rc = chat_find_kept_private(chat, id, NULL, &channel);
+        struct private_id memory;
+        rc = chat_find_kept_channel(chat, conversation_mark_id(id, &memory), &channel);
         rc = rc == 0 ? index_channel(ids, chat, &channel) : rc;
         rc = rc == ERR_NOT_FOUND ? 0 : rc;
     }

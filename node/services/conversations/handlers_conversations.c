@@ -6,7 +6,7 @@
 #include "chat/conversations/order.h"
 #include "chat/messages/records.h"
 #include "dispatch/subscriptions/channel_rows.h"
-#include "services/attention/attend.h"
+#include "services/attention/attention.h"
 #include "services/conversations/conversations.h"
 #include "services/metadata/metadata.h"
 
@@ -63,16 +63,16 @@ static bool parse_token(const char *token, struct conversation_position *out)
 static bool list_prepare(struct work *work)
 {
     const Raftogram__V1__ListConversationsRequest *request = (const void *)work->call->request;
-    if (request->reader_id[0] == '\0') {
-        return work_refuse_field(work, "INVALID_FIELD", "reader_id is required");
+    if (request->reader_id[0] == '\0' || strlen(request->reader_id) > COMMAND_ID_BYTES_MAX) {
+        return work_refuse_field(work, "INVALID_FIELD",
+                                 "reader_id is required, and at most 256 bytes");
     }
     struct conversation_position position;
     if (request->page_token[0] != '\0' && !parse_token(request->page_token, &position)) {
         return work_refuse_field(work, "INVALID_FIELD",
                                  "page_token is not the next_page_token of a response");
     }
-    return metadata_prepare(work, &request->base, &work->command) &&
-           attend_prepare_read(work, NULL, request->reader_id);
+    return metadata_prepare(work, &request->base, &work->command) && work_prepare_read(work);
 }
 
 /* ---- rows ---- */
