@@ -153,11 +153,13 @@ test('every protocol gets presence, signals, the marks so far and those that mov
   const all = await watchAll('ann', channelId);
   await Promise.all(all.map((each) => each.marked(`cat@${first}`)));
   await watch('grpc', 'bob', channelId);
-  await call('bob', 'SendSignal', { channelId, kind: 'typing', data: 'AP8=' });
+  // A signal is lost unless its node reaches the others, which bob's presence proves.
+  for (const each of all) await until(`bob on ${each.protocol}`, () => each.joined.includes('bob'));
+  await team.grpc(team.follower, users.bob, 'SendSignal', { channelId, kind: 'typing', data: 'AP8=' });
   await team.grpc(team.follower, users.bob, 'MarkRead', { channelId, sequence: first + 2 });
   for (const each of all) {
     await each.marked(`bob@${first + 2}`);
-    await until('bob and his signal', () => each.joined.includes('bob') && each.all('signals').length > 0);
+    await until(`the signal on ${each.protocol}`, () => each.all('signals').length > 0);
     assert.deepEqual(each.marks, [`cat@${first}`, `bob@${first + 2}`], each.protocol);
     assert.deepEqual(each.all('signals'), [{ userId: 'bob', kind: 'typing', data: 'AP8=' }], each.protocol);
     assert.equal(each.all('presence').at(-1).count, 2, each.protocol);

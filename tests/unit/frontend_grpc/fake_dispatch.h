@@ -15,7 +15,6 @@
 #include "raftogram/v1/messaging.pb-c.h"
 #include "services/files/files.h"
 #include "services/messages/messages.h"
-#include "services/presence/presence.h"
 #include "json/json.h"
 
 #include <pthread.h>
@@ -259,26 +258,6 @@ enum dispatch_publish_news dispatch_publish_take(struct dispatch_publish *publis
 
 void dispatch_publish_close(struct dispatch_publish *publish)
 {
-}
-
-/* ---- presence: it is always full ---- */
-
-int dispatch_presence_open(struct dispatch *dispatch, const struct dispatch_caller *caller,
-                           const char *channel_id, const char *user_id,
-                           const struct dispatch_presence_events *events,
-                           struct dispatch_presence **out)
-{
-    return ERR_FULL;
-}
-
-void dispatch_presence_close(struct dispatch_presence *presence)
-{
-    CHECK(presence == NULL);
-}
-
-int dispatch_presence_take_reads(struct dispatch_presence *presence, struct presence_notice **out)
-{
-    return ERR_NOMEM;
 }
 
 /* ---- subscriptions ---- */
