@@ -22,6 +22,7 @@ import { sentences, t } from '../languages/translate.js';
 
 const { base, channelId } = scope;
 const OUTAGE_AFTER_MS = 1500; // a shorter one is not shown
+const RESTART_MS = 10000; // after an unexpected end of the subscription
 const NOT_A_MEMBER = t('You are not a member of this conversation, or it was deleted.');
 const BLOCKED = t('You can no longer use this chat.');
 
@@ -112,6 +113,7 @@ function startConnection() {
 function ended(error) {
   if (error.reason === 'CURSOR_TRIMMED') scope.restart();
   const isAbsent = error.code === Status.NOT_FOUND || error.code === Status.PERMISSION_DENIED;
+  if (!isAbsent) setTimeout(scope.restart, RESTART_MS);
   absence.value = isAbsent ? NOT_A_MEMBER : sentences(t('The messages could not be loaded.'), explain(error));
 }
 
@@ -123,9 +125,11 @@ function startConversation() {
     /** @type {any} */ ({
       client,
       memory,
-      isShown: (/** @type {string} */ id, /** @type {number} */ sequence) => id === channelId && sequence <= list.latest,
+      isShown: (/** @type {string} */ id, /** @type {number} */ sequence) =>
+        id === channelId && sequence <= list.latest,
       address: () => ({}),
       onStored() {},
+      onMoved() {},
       onRefused: (/** @type {{kind?: string}} */ { kind }, /** @type {any} */ error) => {
         if (kind) box.tell(explainRefusal(t('The reaction was not stored.'), explain(error)));
       },
@@ -194,6 +198,9 @@ const client = startConnection();
 client.on('identity', identified);
 directory.start(client);
 startAttachments(client);
+setInterval(() => {
+  tab.polls += 1; // renames the days after midnight
+}, 60000);
 follow(() => {
   setText(part('banner'), bannerText());
   part('timeline-edge').hidden = Boolean(refusal.value || absence.value);

@@ -65,7 +65,7 @@ export class MessageBox {
   allow(isAllowed) {
     this.#field.disabled = false;
     this.#field.readOnly = !isAllowed;
-    this.#field.placeholder = isAllowed ? t('Write a message') : '';
+    this.#field.placeholder = t('Write a message');
     part('composer').classList.toggle('is-closed', !isAllowed);
     this.#render();
   }

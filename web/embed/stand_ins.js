@@ -57,6 +57,7 @@ export const actionBar = () =>
 // ---- files/photo_location.js ----
 
 // These modules have no state, so the chat can import them as the node has them.
+// eslint-disable-next-line no-restricted-syntax -- they do not depend on the top-level await for the catalog
 const loadFileModule = (/** @type {string} */ name) => import(new URL(`files/${name}.js`, scope.base).href);
 
 export const loadLocationRemover = () => loadFileModule('photo_location');
@@ -82,6 +83,9 @@ export const WAITING = t('Waiting for a connection…');
 export const CONFUSABLES = {}; // the cluster still tells which names are shared
 export const askOnline = async () => false;
 export const isOnline = () => false;
+export const pollIn = () => null; // a poll is shown as its text
+export const pollElement = null;
+export const showVotes = null;
 export const statusOf = () => undefined;
 export const overrides = { thread: (/** @type {unknown} */ _, /** @type {unknown} */ summary) => summary };
 export const reportObstacle = async () => '';
