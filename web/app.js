@@ -18,6 +18,7 @@ import { Conversations } from './channels/conversations.js';
 import { Departures } from './channels/departures.js';
 import { Details } from './channels/details.js';
 import { directory } from './people/directory.js';
+import { startCustomers } from './end_users/customers_start.js';
 import { startDrafts } from './drafts/drafts_start.js';
 import { byId, closeOnBackdrop, setText } from './lib/dom.js';
 import { explain, explainRefusal } from './lib/errors.js';
@@ -165,7 +166,7 @@ const channels = new Channels({
   marks,
   person,
   wantsJoined: () => attention.isOn,
-  hasUnsentIn: (channelId) => outbox.entriesIn(channelId).length > 0,
+  hasUnsentIn: (channelId) => outbox.entriesIn(channelId).length > 0 || outbox.channelIds.includes(channelId),
   onUpdate: (channelId) => conversations.updated(channelId),
   onLost: forget,
   onGone: withdraw,
@@ -475,6 +476,7 @@ for (const start of [startNavigation, startOpenChannel, startTitle, startCluster
 afterChange(() => tab.connection.shown, () => outboxView.render());
 timeline.addEventListener('messages', ({ detail }) => { if (detail.some(({ isImported }) => isImported)) channels.suspectImport(); });
 timeline.addEventListener('change', () => outbox.dropShown());
+startCustomers(parts);
 startDrafts(parts);
 startMarks(parts);
 startScheduled(parts);

@@ -31,9 +31,9 @@ LAYERS = [
     {"accounts"},
     {"apps", "assistants", "channels", "provisioning"},
     {"admin", "attention", "unread", "views"},
-    {"drafts", "forward"},
+    {"drafts", "end_users", "forward"},
     {"scheduled"},
-    {"shell"},
+    {"embed", "shell"},
 ]
 LEVELS = {part: level for level, parts in enumerate(LAYERS) for part in parts}
 

@@ -1,5 +1,6 @@
-// The webhooks of a person or of a channel: lists them with their state, and adopts or removes them.
+// The webhooks of a person, of a channel, or for all conversations: lists them with their state, and adopts or removes them.
 import { isPrivateId } from '../people/channel_names.js';
+import { nameElement } from '../people/names.js';
 import { confirmed } from '../lib/confirm.js';
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, input } from '../lib/forms.js';
@@ -64,14 +65,14 @@ export class HookList {
 
   /**
    * @param {Client} client
-   * @param {{channelId?: string, creatorId?: string}} owner one of the two
+   * @param {{channelId?: string, creatorId?: string, allConversations?: boolean}} owner one of the three
    * @param {(hook: Hook) => boolean} [mayRemove]
    */
   constructor(client, owner, mayRemove = () => true) {
     this.#mayRemove = mayRemove;
     this.#client = client;
     this.#owner = owner;
-    this.element.id = owner.channelId ? 'hook-list' : 'person-hooks';
+    this.element.id = owner.channelId ? 'hook-list' : owner.allConversations ? 'conversation-hooks' : 'person-hooks';
     this.load();
   }
 
@@ -163,8 +164,11 @@ export class HookList {
   }
 
   /** @param {Hook} hook */
-  #placeOf({ channelId = '' }) {
+  #placeOf({ channelId = '', allConversations, creatorId }) {
     if (this.#owner.channelId) return '';
+    if (this.#owner.allConversations)
+      return make('span', {}, ' · ', ...tParts('Created by {name}', { name: nameElement(creatorId) }));
+    if (allConversations) return ` · ${t('in all conversations')}`;
     return channelId === '' || isPrivateId(channelId)
       ? ` · ${t('in a private channel')}`
       : make('span', {}, ' · ', ...tParts('in #{channel}', { channel: make('bdi', {}, channelId) }));

@@ -3,6 +3,7 @@ import { USERNAME_RULE, newRoleChoice, newUsernameInput, roleNote } from '../acc
 import { accountItems } from './admin_account.js';
 import { appsSection, showNewApp } from '../apps/app_sections.js';
 import { channelsTab, trashTab } from './channels_tab.js';
+import { customersTab } from './customers_tab.js';
 import { make } from '../lib/dom.js';
 import { eventsTab } from '../admin_events/events_tab.js';
 import { CALL_OPTIONS, field, form, input } from '../lib/forms.js';
@@ -69,6 +70,13 @@ function botSections(admin) {
       ),
       new HookList(admin.client, { creatorId: admin.ownUserId }).element,
     ),
+    section(
+      t('Webhooks for all conversations'),
+      t(
+        'An application creates such a webhook. It receives the messages of every conversation with a customer, and of every channel that its creator owns.',
+      ),
+      new HookList(admin.client, { allConversations: true }).element,
+    ),
   ];
 }
 
@@ -125,6 +133,7 @@ export const SECTIONS = [
   [
     { id: 'people', label: t('People'), render: peopleTab },
     { id: 'invite', label: t('Invite|verb'), render: inviteTab },
+    { id: 'customers', label: t('Customers'), render: customersTab },
     { id: 'groups', label: t('Groups'), render: groupsTab },
     { id: 'roles', label: t('Roles'), render: rolesTab },
     { id: 'provisioning', label: t('Provisioning'), render: provisioningTab },

@@ -7,6 +7,7 @@ import { CALL_OPTIONS, button, describe, field, form, input } from '../lib/forms
 import { TOPIC_BYTES_MAX } from '../lib/format.js';
 import { isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
+import { entriesOf, metadataList } from '../lib/metadata_list.js';
 import { openMakePrivate } from '../make_private/make_private_dialog.js';
 import { lineNodes } from '../markup/markdown.js';
 import { showJumpDialog } from '../messages/jump_dialog.js';
@@ -25,7 +26,7 @@ import { explainWrite } from '../lib/errors.js';
 
 /** @param {Channel} channel */
 function factsOf(channel) {
-  const { isPrivate, isDirect, isDefault, isArchived, hasGuests } = channel;
+  const { isPrivate, isDirect, isDefault, isArchived, hasGuests, hasEndUsers } = channel;
   return sentences(
     isDirect
       ? t('A direct message, for the people in it.')
@@ -34,7 +35,7 @@ function factsOf(channel) {
         : t('A public channel. People can find and read it without being added.'),
     isDefault && t('New people join it automatically.'),
     isArchived && t('It is archived, so nobody can write in it.'),
-    hasGuests && t('It has guests.'),
+    hasEndUsers ? t('A customer can read this conversation.') : hasGuests && t('It has guests.'),
     policyText(channel),
     presentText(channel, policies.value),
     pendingText(channel, policies.value),
@@ -42,7 +43,7 @@ function factsOf(channel) {
 }
 
 /** @type {(details: Details, channel: Channel) => Required<import('./details_panel.js').View>} */
-function quickButtons(details, { channelId }) {
+function quickButtons(details, { channelId, hasEndUsers }) {
   const { sidebar, timeline } = details.parts;
   /** @type {(id: string, label: string, symbol: string, action: () => unknown) => HTMLElement} */
   const quick = (id, label, symbol, action) => {
@@ -60,7 +61,7 @@ function quickButtons(details, { channelId }) {
     showJumpDialog(timeline);
   });
   const follow = () => {
-    star.hidden = !sidebar.canArrange || !details.parts.channels.isListed(channelId);
+    star.hidden = !sidebar.canArrange || hasEndUsers || !details.parts.channels.isListed(channelId);
     star.setAttribute('aria-pressed', String(sidebar.isStarred(channelId)));
     mute.setAttribute('aria-pressed', String(memory.isMuted(channelId)));
   };
@@ -125,6 +126,19 @@ function topicPart(details, { channelId }) {
     },
   );
   return { content: [element], follow };
+}
+
+/** @type {typeof quickButtons} */
+function metadataPart(details, { channelId }) {
+  const element = make('section', { class: 'part', id: 'details-metadata', hidden: '' });
+  watch(
+    () => entriesOf(details.parts.channels.about(channelId)?.metadata),
+    (entries) => {
+      element.hidden = entries.length === 0;
+      element.replaceChildren(make('h3', {}, t('From the application')), metadataList(entries) ?? '');
+    },
+  );
+  return { content: [element], follow() {} };
 }
 
 /** @typedef {(details: Details, channel: Channel) => [title: string, note: string] | false} Offer false: it is not offered */
@@ -276,7 +290,9 @@ export function aboutTab(details, opened) {
   const creator = opened.creatorId
     ? make('p', { class: 'part-note' }, ...tParts('Created by {name}', { name: nameElement(opened.creatorId) }))
     : null;
-  const [quick, ...others] = [quickButtons, topicPart, choicesPart].map((build) => build(details, opened));
+  const [quick, ...others] = [quickButtons, topicPart, metadataPart, choicesPart].map((build) =>
+    build(details, opened),
+  );
   return {
     content: [
       make('section', { class: 'part' }, facts, creator, ...quick.content),

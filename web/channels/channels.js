@@ -1,6 +1,7 @@
 // Loads the channels into the store. WatchChannels keeps the list current.
 // Public channels beyond CHANNELS_MAX are loaded when they are searched for or opened.
 // With an account the list has only the joined channels. Others are known by name, and the open one is watched too.
+// Of the conversations with end users it has those that were opened, have changed, or came from end_users/customers.js.
 import { isPassing } from '../raftogram.js';
 import { isPrivateId, titleOf } from '../people/channel_names.js';
 import { directory } from '../people/directory.js';
@@ -14,7 +15,7 @@ import { permits } from '../policy/permissions.js';
 import { textBefore } from './read_marks.js';
 import { isAddressed } from '../references.js';
 import { isKnownTo, threads } from '../lib/story.js';
-import { afterChange, batch, computed, derive, follow, isEqual } from '../store/effects.js';
+import { afterChange, batch, computed, derive, follow, isEqual, signal } from '../store/effects.js';
 import { place, session, slices, tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
 import { isProvisional, provisionalChannel } from '../people/new_directs.js';
@@ -45,9 +46,9 @@ const isPublic = ({ isPrivate }) => !isPrivate;
 // A command's result has no permissions. The known ones stay, with the state that they belong to, until the watch brings
 // both. Only archiving shows at once, since it takes a new watch to report that.
 function detailsOf(row, known) {
-  const { creatorId = '', joinedCount = 0, hasGuests = false, permissions = known?.permissions } = row;
+  const { creatorId = '', joinedCount = 0, hasGuests = false, hasEndUsers, sharesReads, metadata, permissions = known?.permissions } = row;
   const { isDefault = false, isArchived = false, policy = null } = permissions && !row.permissions ? known : row;
-  return { isDefault, isArchived: row.isArchived || isArchived, creatorId, joinedCount, policy, permissions, hasGuests, retention: row.retention };
+  return { isDefault, isArchived: row.isArchived || isArchived, creatorId, joinedCount, policy, permissions, hasGuests, hasEndUsers, sharesReads, metadata, retention: row.retention };
 }
 
 const uncounted = (marks) => (marks ? marks.last - marks.read - marks.unread : NaN);
@@ -104,6 +105,9 @@ export class Channels {
   #misses = new Map(); // when each #name was looked up that no channel had, or is being looked up
   #oldIds = new Set(); // #names that turned out to be of the user's private channels, from when they were public
   #seeks = 0; // in this PERIOD_MS
+  #hasDeferred = signal(false); // the watch has left out conversations with end users
+  #customerChanges = signal(0);
+  staleCustomerIds = new Set(); // listed conversations with end users that this connection has not confirmed
   inbox = new InboxCount();
 
   // onUpdate(channelId): the cluster reported a change of it. onLost(isLost): the private channels for whose id
@@ -154,6 +158,12 @@ export class Channels {
 
   // Returns whether channels may exist that only the cluster can find.
   get hasOthers() { return this.isPartial || session.isJoinedOnly; }
+
+  // Whether the user has a conversation with an end user. Without an account those are in the sidebar.
+  get hasCustomers() { return session.isJoinedOnly && (this.#hasDeferred.value || this.sorted.some(({ hasEndUsers }) => hasEndUsers)); }
+
+  // Grows when one of those may have changed.
+  get customerChanges() { return this.#customerChanges.value; }
 
   get size() { return listed.size; }
 
@@ -286,6 +296,12 @@ export class Channels {
     else this.#keepOther({ ...this.#record(row), marks: this.get(row.channelId)?.marks, isJoined: this.get(row.channelId)?.isJoined });
   }
 
+  // Lists the user's conversations with end users, from rows {channel, unread}. What the watch has sent is newer.
+  listCustomers(rows) {
+    const news = rows.filter(({ channel, unread }) => channel.hasEndUsers && !channel.isArchived && unread?.isJoined && !this.#watch?.channels.has(channel.channelId));
+    this.#merge(news.map(({ channel }) => channel), (channel, i) => this.#takeRow(channel, news[i].unread));
+  }
+
   // Reads how many have joined a listed public channel. After a failure the count stays as it is.
   async countJoined(channelId) {
     if (!listed.has(channelId) || this.#client.state !== 'open') return;
@@ -301,6 +317,7 @@ export class Channels {
 
   // Takes channels off the list that were left, closed, archived or lost. The watch does not say which.
   unlist(channelIds) {
+    for (const channelId of channelIds) this.staleCustomerIds.delete(channelId);
     const gone = channelIds.filter((channelId) => listed.has(channelId)).map((channelId) => this.get(channelId));
     const kept = gone.filter(({ channelId }) => this.#isSpared(channelId));
     for (const channel of kept) this.#keepOther({ ...channel, isJoined: undefined });
@@ -337,7 +354,9 @@ export class Channels {
       if (channel) {
         this.add(channel);
         this.#takeRow(this.get(channelId), unread);
+        this.listCustomers([{ channel, unread }]);
       } else if (watch.isComplete && !isLost) {
+        if (this.about(channelId)?.hasEndUsers) this.unlist([channelId]);
         this.#lose(channelId);
       }
       isLost = !channel && watch.isComplete;
@@ -397,11 +416,12 @@ export class Channels {
   recount(channelId) { this.saw(channelId, 0); }
 
   // Resolves to the first channels whose ids begin so, in the order of ids: {channels, hasMore}. With an account, any
-  // word of the id, name or topic may begin so. Of the private ones it finds the user's archived ones, which are not listed.
+  // word of the id, name or topic may begin so. Of the private ones it finds the user's that need not be listed: archived
+  // ones, and those with end users.
   async find(prefix, limit) {
     const { channels: found, hasMore } = await this.#list({ [session.isJoinedOnly ? 'query' : 'prefix']: prefix, limit,
       kinds: ['PUBLIC', 'PRIVATE'] });
-    const channels = found.filter((channel) => isPublic(channel) || (channel.isArchived && permits(channel, 'read')));
+    const channels = found.filter((channel) => isPublic(channel) || ((channel.isArchived || channel.hasEndUsers) && permits(channel, 'read')));
     this.#addBaselines(channels);
     return { channels: channels.map((channel) => this.#record(channel)), hasMore };
   }
@@ -422,7 +442,7 @@ export class Channels {
     others.replace([]);
     this.#watchPreview();
     const hasAccount = session.isJoinedOnly || undefined; // without one, replies in threads count in the channel's badge
-    this.#watch = this.#client.watchChannels({ readerId: this.#readerId, joinedOnly: hasAccount, badgesOnly: hasAccount, withHidden: hasAccount, withPermissions: true }, {
+    this.#watch = this.#client.watchChannels({ readerId: this.#readerId, joinedOnly: hasAccount, badgesOnly: hasAccount, withHidden: hasAccount, defersEndUsers: hasAccount, withPermissions: true }, {
       onState: () => { tab.isListed = false; },
       onChanges: (changes, watch) => this.#takeChanges(changes, watch),
       onEnd: () => { this.#watch = null; },
@@ -436,7 +456,7 @@ export class Channels {
     const kept = ids.map((channelId) => watch.channels.get(channelId)).filter((row) => row &&
       (listed.has(row.channel.channelId) || row.channel.isPrivate || (room -= 1) >= 0));
     const before = ids.map((channelId) => counts.get(channelId)?.marks);
-    const hasNew = kept.some(({ channel }) => !channel.isDirect && !listed.has(channel.channelId));
+    const hasNew = kept.some(({ channel }) => !channel.isDirect && !channel.hasEndUsers && !listed.has(channel.channelId));
     this.#merge(kept.map(({ channel }) => channel), (channel, i) => {
       this.#confirmed.get(channel.channelId).isNew ??= tab.isSwept;
       this.#takeRow(channel, kept[i].unread);
@@ -448,11 +468,19 @@ export class Channels {
     if (watch.hasRetentionChanged) tab.retentionChanges += 1;
     this.#takeMoves(changes);
     const hasJustListed = watch.isComplete && !tab.isListed;
-    const suspects = hasJustListed ? listed.keys() : ids.filter((channelId) => listed.has(channelId));
+    const missing = (hasJustListed ? listed.keys() : ids).filter((channelId) => !watch.channels.has(channelId));
+    const isDeferred = (channelId) => hasJustListed && watch.hasDeferred && this.about(channelId)?.hasEndUsers;
+    if (hasJustListed) {
+      this.#hasDeferred.value = watch.hasDeferred;
+      this.staleCustomerIds = new Set(missing.filter((channelId) => isDeferred(channelId) && channelId !== this.#current)); // see #watchPreview()
+    }
+    if (changes.some(({ channel, isGone }) => isGone || channel.hasEndUsers)) this.#customerChanges.value += 1;
     tab.isListed = watch.isComplete;
-    this.unlist(suspects.filter((channelId) => !watch.channels.has(channelId)));
+    const known = missing.filter((channelId) => !listed.has(channelId) && this.about(channelId)?.hasEndUsers); // such as by a search
+    this.#drop(known.filter((channelId) => !this.#isSpared(channelId)).map((channelId) => this.get(channelId)));
+    this.unlist(missing.filter((channelId) => !isDeferred(channelId)));
     // Access may have ended while no tab was open.
-    if (hasJustListed) this.onLost((channelId) => isPrivateId(channelId) && !watch.channels.has(channelId) && !this.#isSpared(channelId));
+    if (hasJustListed) this.onLost((channelId) => isPrivateId(channelId) && !watch.channels.has(channelId) && !isDeferred(channelId) && !this.#isSpared(channelId));
     tab.isSwept ||= watch.isComplete;
     session.hasChannels ||= watch.isComplete || !this.#memory.channel || listed.has(this.#memory.channel);
     if (!hasJustListed) return;
@@ -511,6 +539,7 @@ export class Channels {
       const channel = Object.assign({}, known, this.#record(row));
       if (known) for (const key of ['firstSequence', 'lastSequence', 'lastUnixMs']) channel[key] = Math.max(known[key], channel[key]);
       else this.#confirmed.set(row.channelId, {});
+      this.staleCustomerIds.delete(row.channelId);
       take(channel, i);
     }));
   }
@@ -581,7 +610,8 @@ export class Channels {
     channel.unreadInThreads = inThreads?.unread ?? 0;
     channel.mentions += inThreads?.mentions ?? 0;
     channel.unread += channel.unreadInThreads + (this.#memory.unreadMarkIn(channel.channelId)?.count ?? 0);
-    channel.mentions = channel.isDirect ? channel.unread : Math.max(0, channel.mentions + this.#overriddenMentions(channel));
+    const isForUser = channel.isDirect || (channel.hasEndUsers && !this.#memory.isMuted(channel.channelId));
+    channel.mentions = isForUser ? channel.unread : Math.max(0, channel.mentions + this.#overriddenMentions(channel));
     if (this.#confirmed.has(channel.channelId) || listed.has(channel.channelId)) put(channel);
     else others.set(channel.channelId, channel);
   }

@@ -107,7 +107,7 @@ export class Conversations {
   }
 
   /**
-   * What the message box says of a channel's policy and its guests.
+   * What the message box says of a channel's policy, and of the guests and customers who read it.
    * @param {string | null} channelId
    * @param {boolean} hasThreads whether a reply can stay in its thread
    */
@@ -121,8 +121,9 @@ export class Conversations {
           thread: mayReply ? '' : policyText(channel, replying ? ['posting', 'replying'] : ['posting']),
         }
       : {};
-    const audience =
-      !channel?.hasGuests || isGuest()
+    const audience = channel?.hasEndUsers
+      ? t('A customer can read this conversation.')
+      : !channel?.hasGuests || isGuest()
         ? ''
         : channel.isDirect
           ? t('This conversation includes a guest.')
@@ -182,6 +183,7 @@ export class Conversations {
     const sign = part('channel-sign');
     if (!isPrivate || channel?.isDirect) sign.replaceChildren(isPrivate || channelId === null ? '' : '# ');
     else if (!sign.firstElementChild) sign.replaceChildren(icon('lock', t('Private|channel')));
+    part('channel-customer').hidden = !channel?.hasEndUsers;
     showTitle(part('channel-title-name'), channel, name, this.#login.subject);
   }
 

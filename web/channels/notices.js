@@ -1,7 +1,7 @@
 // Notifications of the browser. Nothing between a message's arrival and its notification waits for a timer or
 // a frame, because a hidden tab gets those late or never.
 import { labelOf } from '../people/channel_names.js';
-import { directory } from '../people/directory.js';
+import { directory, isEndUser } from '../people/directory.js';
 import { groups } from '../groups/known_groups.js';
 import { isAttended } from '../lib/attendance.js';
 import { ownRegistration } from '../lib/worker_registration.js';
@@ -153,7 +153,7 @@ export class Notices {
       const isInView = isHere && channelId === openChannelId;
       if (isOn && isHere) this.#claims.claim(this.#person.name, channelId, isInView ? 'all' : 'ordinary', last);
       const wantsAll = !isHere && this.#memory.noticeLevelIn(channelId) === 'all';
-      const mayAddress = channel.isDirect || !marks || marks.mentions > 0;
+      const mayAddress = channel.isDirect || channels.about(channelId)?.hasEndUsers || !marks || marks.mentions > 0;
       const mayHaveReplies = marks && !threads.areApart() && marks.last - marks.read > marks.unread; // the cluster counts none
       const mayNotify = mayHaveReplies || (unread > 0 && (wantsAll || mayAddress));
       if (isOn && !isInView && !this.#memory.isMuted(channelId) && mayNotify) this.#catchUp(channels.get(channelId), progress);
@@ -207,7 +207,8 @@ export class Notices {
     const news = messages.filter((message) => !staysInThread(message) && !message.isImported && !message.aboutChannelId &&
       !isKnownTo(message, me) && !this.#memory.isOwn(message) && Number(message.timestampUnixMs) >= (progress.notBeforeMs ?? 0));
     await groups.loadMentioned(news);
-    const mention = news.find((message) => isDirect || isAddressed(directory.asReadBy(message, me), me));
+    const isToUser = ({ authorId }) => isDirect || isEndUser(authorId);
+    const mention = news.find((message) => isToUser(message) || isAddressed(directory.asReadBy(message, me), me));
     if (news.length === 0) return;
     const entry = await this.#claims.inTurn(me, channelId, async ({ all, ordinary }) => {
       const done = Math.max(all, this.#readUpTo(channel));
@@ -231,7 +232,7 @@ export class Notices {
     let title = labelOf({ ...channel, name: channel.name || channelId });
     if (isReminder(chosen)) title = t('Reminder');
     else if (isDirect) title = channel.memberIds.length > 2 ? t('{name} writes to you and others', { name: author }) : t('{name} writes to you', { name: author });
-    else if (entry === mention) title = t('{name} mentions you in {channel}', { name: author, channel: title });
+    else if (entry === mention && !isToUser(entry)) title = t('{name} mentions you in {channel}', { name: author, channel: title });
     const words = excerptText(reminded ?? messageExcerpt({ message: chosen, editorId: chosen.editorId }, TEXT_MAX));
     const notice = this.#notify(title, { body: reminded ? words : bodyOf(author, words), tag: channelId, data: placeOf(channelId, chosen), renotify: true });
     this.#shown.set(channelId, { notice, sequence: Number(chosen.sequence), checked, isChecking: false, isThreadOnly: chosen.isThreadOnly });

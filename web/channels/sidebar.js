@@ -10,7 +10,7 @@ import { holdShifts, inPlace, watchPointer } from '../lib/pointer_watch.js';
 import { RecentDirects } from './recent_directs.js';
 import { SidebarSection, makeSectionElement } from './sidebar_section.js';
 import { computed, derive, flush, follow, signal, untracked, watch } from '../store/effects.js';
-import { place as open, tab } from '../store/state.js';
+import { place as open, session, tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
 import { isRightToLeft, t } from '../languages/translate.js';
 
@@ -48,7 +48,10 @@ export class Sidebar {
           ['channels', []],
           ['directs', []],
         ])
-      : group(this.#channels.sorted, this.arrangement),
+      : group(
+          this.#channels.sorted.filter(({ hasEndUsers }) => !(hasEndUsers && session.isJoinedOnly)),
+          this.arrangement,
+        ),
   );
   /** @type {{value: Listed[]}} */
   #directs = derive(() => this.#chooseDirects());

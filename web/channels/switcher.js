@@ -2,7 +2,7 @@
 import { showTitle, signOf } from '../people/channel_names.js';
 import { ChannelSearch } from './channel_search.js';
 import { isOfInputMethod } from '../lib/composition.js';
-import { directory } from '../people/directory.js';
+import { directory, isEndUser } from '../people/directory.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { plainText } from '../markup/excerpt.js';
 import { avatar, nameElement, nameText } from '../people/names.js';
@@ -249,7 +249,7 @@ class Switcher {
       sign === '#'
         ? []
         : [...new Set([...this.#userIds, ...known, ...references.names])].filter(
-            (userId) => !met.has(userId) && !directory.account(userId)?.isDisabled,
+            (userId) => !met.has(userId) && !directory.account(userId)?.isDisabled && !isEndUser(userId),
           );
     const choices = [
       ...listed.map((channel) => channelChoice(channel, this.#parts)),

@@ -11,6 +11,7 @@ export const isPhone = window.matchMedia('(max-width: 760px)'); // as in style.c
 const hasRoomForTwo = window.matchMedia('(min-width: 1701px)');
 
 const CLOSE_LABELS = {
+  customers: t('Close the list'),
   details: t('Close the details'),
   drafts: t('Close the drafts'),
   list: t('Close the list'),

@@ -6,11 +6,12 @@ import { foldCharacter } from '../lib/fold.js';
 /** @param {string} text */
 const fold = (text) => [...text].map(foldCharacter).join('');
 
-/** @param {string} typed The loaded accounts that match, for when the cluster cannot be asked. */
+/** @param {string} typed The loaded accounts that match, except for end users, for when the cluster cannot be asked. */
 export const knownAccounts = (typed) =>
   directory.accounts
     .filter(
-      ({ userId, displayName, isErased }) => !isErased && fold(` ${userId} ${displayName}`).includes(fold(` ${typed}`)),
+      ({ userId, displayName, isErased, isEndUser }) =>
+        !isErased && !isEndUser && fold(` ${userId} ${displayName}`).includes(fold(` ${typed}`)),
     )
     .sort((a, b) => (a.userId < b.userId ? -1 : 1));
 

@@ -13,13 +13,13 @@ import { t } from '../languages/translate.js';
  * @typedef {object} Entry An index of the store's `users`, with the state of their loading.
  * @property {User | null} user null while it loads, or if the id has no account
  * @property {string} name
- * @property {string[]} skeletons of the name and the id; empty for an id that may be nobody's
+ * @property {string[]} skeletons of the name and the id; empty for an end user, and for an id that may be nobody's
  * @property {boolean} isDeceptive the name could be taken for something that is no name
  * @property {boolean} isShown false for an account that only a search has returned
  * @property {number} askedAtMs
  * @property {{channelId: string, sequence: string}} [wrote] for a guest, who knows a former member only as an author
  */
-/** @typedef {{name: string, showsId: boolean, isBot: boolean, isGuest: boolean, state: '' | 'disabled' | 'erased', lacksAccount: boolean}} Appearance */
+/** @typedef {{name: string, showsId: boolean, isBot: boolean, isGuest: boolean, isCustomer: boolean, state: '' | 'disabled' | 'erased', lacksAccount: boolean}} Appearance */
 
 const ENTRIES_MAX = 20000; // the least recently used are dropped
 const BATCH_MAX = 1000; // the limit of GetUsers
@@ -57,6 +57,18 @@ const printable = (name) =>
     .replace(/(\p{M}{4})\p{M}+/gu, '$1')
     .replace(/[\s\u115f\u1160\u2800\u3164\uffa0]+/gu, ' ')
     .trim();
+
+/** @param {string} userId No other account has an id of this form, so it is known before the account has loaded. */
+export const isEndUser = (userId) => /^eu--[0-9a-f]{24}$/.test(userId);
+
+/**
+ * The random id of an end user is never shown.
+ * @type {(userId: string, user?: User | null) => string}
+ */
+function nameOf(userId, user) {
+  const name = printable(user?.displayName ?? '') || printable(userId);
+  return isEndUser(userId) && name === userId ? (user ? t('Unnamed|customer') : '') : name;
+}
 
 /** @param {Entry} entry */
 const isRestored = ({ user, askedAtMs }) => user !== null && askedAtMs === -Infinity;
@@ -126,7 +138,8 @@ class Directory {
       name,
       showsId,
       isBot: user?.isBot || session.appIds.includes(userId),
-      isGuest: user?.isGuest ?? false,
+      isGuest: Boolean(user?.isGuest && !user.isEndUser),
+      isCustomer: isEndUser(userId) && userId !== this.ownUserId,
       state,
       lacksAccount,
     };
@@ -138,6 +151,7 @@ class Directory {
    * @param {Entry} entry
    */
   #needsId({ userId, isNameShared }, entry) {
+    if (isEndUser(userId)) return false; // the id is random, and the label tells them from the staff
     if (isNameShared || entry.isDeceptive) return true;
     // This tab may have loaded a namesake since it asked. One without an account has a label instead.
     for (const skeleton of entry.skeletons) {
@@ -229,9 +243,13 @@ class Directory {
   #stored(userId, user) {
     const entry = this.#entries.get(userId) ?? this.#add(userId);
     entry.user = user ?? null;
-    entry.name = printable(user?.displayName ?? '') || printable(userId);
+    entry.name = nameOf(userId, user);
     entry.isDeceptive = Boolean(user) && isDeceptive(entry.name);
-    this.#index(userId, entry, user === undefined ? [] : [...skeletons(entry.name), ...skeletons(userId)]);
+    this.#index(
+      userId,
+      entry,
+      user === undefined || user?.isEndUser ? [] : [...skeletons(entry.name), ...skeletons(userId)],
+    );
   }
 
   /**
@@ -289,7 +307,7 @@ class Directory {
     /** @type {Entry} */
     const entry = {
       user: null,
-      name: printable(userId),
+      name: nameOf(userId),
       skeletons: [],
       isDeceptive: false,
       isShown: false,
@@ -340,7 +358,8 @@ class Directory {
       const hasNew = userIds.some((userId) => !this.account(userId));
       try {
         await this.#loadUsers(client, userIds);
-        if (hasNew && this.account(this.ownUserId)?.isGuest) this.#loadApps(client);
+        const own = this.account(this.ownUserId);
+        if (hasNew && own?.isGuest && !own.isEndUser) this.#loadApps(client);
       } catch {
         break; // the next poll or connection asks again
       }

@@ -1,6 +1,6 @@
 // Whom a mention can reach. In a private channel these are its members. In a public one they are the people
 // whom this tab has shown, and the accounts that a search finds.
-import { directory } from './directory.js';
+import { directory, isEndUser } from './directory.js';
 import { references } from '../references.js';
 
 const PAGE = 1000; // the limit of ListChannelMembers
@@ -54,7 +54,7 @@ export class Mentionable {
   list(prefix) {
     const channel = this.#channel();
     if (!channel?.isDirect) this.#search(prefix);
-    if (!channel?.isPrivate) return [...new Set([...references.names, ...this.#found])];
+    if (!channel?.isPrivate) return [...new Set([...references.names, ...this.#found])].filter((id) => !isEndUser(id));
     if (!channel.isDirect) this.#loadMembers(channel.channelId);
     const members = new Set(channel.isDirect ? channel.memberIds : [...this.#knownMemberIds(), ...this.#memberIds]);
     return [...new Set([...references.names.filter((name) => members.has(name)), ...members])];

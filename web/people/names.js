@@ -1,7 +1,7 @@
-// Renders people: name, avatar, the id beside a name that others share, and the labels of bots, webhooks, guests and
-// leavers. The elements follow the directory for as long as they are in the document.
+// Renders people: name, avatar, the id beside a name that others share, and the labels of bots, webhooks, guests,
+// customers and leavers. The elements follow the directory for as long as they are in the document.
 import { withVisibleControls } from '../lib/bidi.js';
-import { directory } from './directory.js';
+import { directory, isEndUser } from './directory.js';
 import { icon, make, perFrame, setText } from '../lib/dom.js';
 import { TINTS, initials, tintOf } from '../lib/format.js';
 import { isMisleading, skeletons } from '../lib/lookalike.js';
@@ -24,6 +24,7 @@ const LABELS = {
   bot: t('bot|beside a name'),
   noAccount: t('no account|beside a name'),
   guest: t('guest|beside a name'),
+  customer: t('customer|beside a name'),
   disabled: t('disabled|beside a name'),
   erased: t('erased|beside a name'),
 };
@@ -62,18 +63,19 @@ const isImitation = (userId, name) =>
  */
 export function nameText(userId) {
   if (hookNameOf(userId)) return `${t('Webhook')} “${hookNameOf(userId)}”`;
-  const { name, showsId, isBot, isGuest, state, lacksAccount } = directory.appearance(userId);
+  const { name, showsId, isBot, isGuest, isCustomer, state, lacksAccount } = directory.appearance(userId);
   if (lacksAccount && !ORDINARY_NAME.test(name)) return `(${LABELS.noAccount}) “${name}”`;
   const id = `@${withVisibleControls(userId)}`;
   const labels = [
     isBot ? LABELS.bot : lacksAccount && LABELS.noAccount,
     isGuest && LABELS.guest,
+    isCustomer && LABELS.customer,
     state && LABELS[state],
   ]
     .filter(Boolean)
     .map((label) => ` (${label})`)
     .join('');
-  if (showsId && !ORDINARY_NAME.test(name)) return `${id}${labels} “${name}”`;
+  if ((showsId || isCustomer) && !ORDINARY_NAME.test(name)) return `${showsId ? id : ''}${labels} “${name}”`.trim();
   const plain = directory.account(userId) ? delimited(name) : name || NOBODY;
   return `${resemblesHook(name) || isImitation(userId, name) ? `${t('User')} “${name}”` : plain}${showsId ? ` (${id})` : ''}${labels}`;
 }
@@ -92,7 +94,8 @@ export const speakerText = (message) =>
  * @param {string} userId of an account
  */
 export function mentionText(userId) {
-  const { name, showsId } = directory.appearance(userId);
+  const { name, showsId, isCustomer } = directory.appearance(userId);
+  if (isCustomer) return `@${nameText(userId)}`;
   if (!showsId || name.toLowerCase() === userId) return `@${delimited(name)}`;
   return ORDINARY_NAME.test(name) ? `@${name} (@${userId})` : `@${userId} “${name}”`;
 }
@@ -100,16 +103,16 @@ export function mentionText(userId) {
 /** @param {HTMLElement} element */
 function fillName(element) {
   const { user: userId = '', withId } = element.dataset;
-  const { name, showsId, isBot, isGuest, state, lacksAccount } = directory.appearance(userId);
-  const hasId = showsId || (withId !== undefined && directory.account(userId) !== null);
+  const { name, showsId, isBot, isGuest, isCustomer, state, lacksAccount } = directory.appearance(userId);
+  const hasId = showsId || (withId !== undefined && directory.account(userId) !== null && !isEndUser(userId));
   const [label, ...tags] = element.children;
   setText(label, isImitation(userId, name) ? `“${name}”` : name || NOBODY);
-  if (name !== userId && element.title === '') element.title = `@${withVisibleControls(userId)}`;
+  if (name !== userId && !isEndUser(userId) && element.title === '') element.title = `@${withVisibleControls(userId)}`;
   const kind = isBot ? t('Bot') : lacksAccount ? t('No account') : resemblesHook(name) ? t('User') : '';
   const wanted = [
     ['name-id', hasId ? `@${withVisibleControls(userId)}` : ''],
     ['name-bot', kind],
-    ['name-bot name-guest', isGuest ? t('Guest') : ''],
+    ['name-bot name-guest', isCustomer ? t('Customer') : isGuest ? t('Guest') : ''],
     ['name-bot', state && STATE_TAGS[state]],
   ].filter(([, text]) => text);
   if (wanted.join() === tags.map((tag) => [tag.className, tag.textContent]).join()) return;

@@ -31,7 +31,7 @@ export class People {
   constructor({ client, person, openChannel, ...actions }) {
     this.#client = client;
     this.#person = person;
-    this.#actions = actions;
+    this.#actions = { ...actions, openChannel };
     document.addEventListener('click', ({ target }) => {
       const named = target.closest(':is(.message, #channel-title, .members) :is([data-user], [data-avatar])');
       const name = named?.dataset.user ?? named?.dataset.avatar;
@@ -90,10 +90,11 @@ export class People {
 
   // Shows the card of a person.
   open(name) {
-    const { onMention, onDirect, mayDirect } = this.#actions;
+    const { onMention, onDirect, mayDirect, openChannel } = this.#actions;
     const isMe = name === this.#person.name;
     withCards(({ openCard }) => openCard(name, {
       isMe,
+      isWithCustomer: Boolean(openChannel()?.hasEndUsers),
       isHere: () => place.present.userIds.has(name) || (place.present.count > place.present.userIds.size ? null : false), // a large channel names only some
       onMention: !isMe && this.#channelId !== null && (() => onMention(name)),
       onDirect: mayDirect() && (() => onDirect(name)),

@@ -8,7 +8,7 @@ import { PagedList, ROWS_PER_STEP } from '../lib/paged_list.js';
 import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').User} User */
-/** @typedef {'EVERYBODY' | 'GUESTS' | 'UNCLAIMED' | 'DISABLED'} Filter */
+/** @typedef {'EVERYBODY' | 'GUESTS' | 'UNCLAIMED' | 'DISABLED' | 'END_USERS'} Filter */
 
 const FILTERED_PAGE = 200;
 

@@ -5,6 +5,7 @@ import { directory } from './directory.js';
 import { closeOnBackdrop, make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { localTime } from './local_time.js';
+import { entriesOf, metadataList } from '../lib/metadata_list.js';
 import { avatar, nameElement } from './names.js';
 import { askOnline, isOnline } from './online.js';
 import { statusOf, untilText } from './status.js';
@@ -60,10 +61,10 @@ function whereabouts(userId, { isMe, isHere }) {
 
 /**
  * @param {string} userId
- * @param {{isMe: boolean, isHere: () => boolean | null, onMention: Action, onDirect: Action}} options `isHere` is null if
- *   it is not known
+ * @param {{isMe: boolean, isWithCustomer: boolean, isHere: () => boolean | null, onMention: Action, onDirect: Action}} options
+ *   `isWithCustomer` is about the open channel. `isHere` is null if it is not known.
  */
-export function openCard(userId, { isMe, isHere, onMention, onDirect }) {
+export function openCard(userId, { isMe, isWithCustomer, isHere, onMention, onDirect }) {
   /** @type {(label: string, action: Action, look: string) => HTMLElement | null} */
   const offer = (label, action, look) =>
     action
@@ -81,10 +82,9 @@ export function openCard(userId, { isMe, isHere, onMention, onDirect }) {
           ),
         )
       : null;
-  const actions = [
-    offer(t('Mention|verb'), onMention, onDirect ? '' : 'primary'),
-    offer(t('Message|verb'), onDirect, 'primary'),
-  ];
+  const mention = offer(t('Mention|verb'), onMention, onDirect ? '' : 'primary');
+  const direct = offer(t('Message|verb'), onDirect, 'primary');
+  const metadata = make('div', { id: 'person-metadata' });
   const note = make('p', { class: 'person-note', id: 'person-note' });
   const guest = make('p', { class: 'person-note' }, t('A guest sees only the channels that they were added to.'));
   const status = make('p', { id: 'person-status' });
@@ -102,6 +102,7 @@ export function openCard(userId, { isMe, isHere, onMention, onDirect }) {
       time.element,
       guest,
       status,
+      metadata,
     ),
     make(
       'menu',
@@ -111,15 +112,22 @@ export function openCard(userId, { isMe, isHere, onMention, onDirect }) {
         {},
         button(t('Close'), () => dialog.close()),
       ),
-      ...actions,
+      mention,
+      direct,
     ),
   );
   const render = () => {
     setText(note, whereabouts(userId, { isMe, isHere: isHere() }));
-    guest.hidden = !directory.account(userId)?.isGuest;
+    const user = directory.account(userId);
+    const { isDisabled = false, isEndUser = false } = user ?? {};
+    guest.hidden = !directory.appearance(userId).isGuest;
+    /** @type {[string, string][]} */
+    const login = user?.subject ? [[t('Id in the application'), user.subject]] : [];
+    update(metadata, [metadataList(login), metadataList(entriesOf(user?.metadata))]);
     time.render();
     update(status, [statusLine(userId)]);
-    for (const action of actions) action?.toggleAttribute('hidden', directory.account(userId)?.isDisabled ?? false);
+    mention?.toggleAttribute('hidden', isDisabled || (isEndUser && !isWithCustomer));
+    direct?.toggleAttribute('hidden', isDisabled || isEndUser);
   };
   const poll = async () => {
     if (document.hidden) return;

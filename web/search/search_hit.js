@@ -30,8 +30,14 @@ function shortDate(date) {
   return date.toLocaleDateString(locale, { year, month: 'short', day: 'numeric' });
 }
 
+/** @param {import('../raftogram.js').StoredMessage} message */
+export function shortTime({ timestampUnixMs }) {
+  const date = new Date(Number(timestampUnixMs));
+  return make('time', { class: 'short-time', datetime: date.toISOString(), title: fullTime(date) }, shortDate(date));
+}
+
 document.addEventListener('newday', () => {
-  for (const time of document.querySelectorAll('.has-face time'))
+  for (const time of document.querySelectorAll('.short-time'))
     setText(time, shortDate(new Date(time.getAttribute('datetime') ?? '')));
 });
 
@@ -67,7 +73,6 @@ async function showLinked(words, { message, text }, hasMarks) {
  * @returns {HTMLElement}
  */
 export function hitElement({ channelId, message, text, editorId }, phrases, channels, { showsPictures = false } = {}) {
-  const date = new Date(Number(message.timestampUnixMs));
   const find = (/** @type {string} */ line) => matchesIn(line, phrases);
   const options = { length: SNIPPET_MAX, find: phrases.length > 0 ? find : undefined };
   const runs = wordsExcerpt(currentOf({ message, text }), options);
@@ -120,7 +125,7 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
           make('span', { class: 'hit-channel' }, sign, make('bdi', {}, channels.nameOf(channelId))),
         ),
         ' ',
-        make('time', { datetime: date.toISOString(), title: fullTime(date) }, shortDate(date)),
+        shortTime(message),
       ),
       ' ',
       editorId ? make('span', { class: 'edited' }, ...editorNote(editorId)) : null,

@@ -151,7 +151,9 @@ class Alerts {
           ? t('New direct message: {name}', { name: channel.name })
           : isReply
             ? t('New reply in {channel}', { channel: label })
-            : t('New mention in {channel}', { channel: label });
+            : channel.hasEndUsers
+              ? t('New message in {channel}', { channel: label })
+              : t('New mention in {channel}', { channel: label });
         return [{ channelId, address, text }];
       },
     );

@@ -106,7 +106,7 @@ function chooseChannel() {
   const isChosen = channelId !== '' || fileId !== undefined || isAdminAddress();
   if (isChosen || tab.isLocked || isNarrow.matches || !channels.isLoaded) return;
   const last = memory.channel;
-  const { sorted } = channels;
+  const sorted = channels.sorted.filter(({ hasEndUsers }) => !hasEndUsers); // a customer would be told "Seen"
   const fallback = sorted.find(({ isDefault }) => isDefault) ?? sorted.find(({ isDirect }) => !isDirect) ?? sorted[0];
   const first = channels.isListed(last) ? last : fallback?.channelId;
   if (first !== undefined) goTo(first, { replace: true });

@@ -5,6 +5,7 @@ import { part, setText } from '../lib/dom.js';
 import { explain, explainRefusal } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
+import { paced } from '../lib/paced.js';
 import { actions } from '../store/actions.js';
 import { afterChange, follow, signal, watch } from '../store/effects.js';
 import { itemOf, overrides } from '../store/overrides.js';
@@ -18,27 +19,11 @@ const load = () => import('./unread_panel.js'); // eslint-disable-line no-restri
 const withPanel = onDemand(load, { sheet: new URL('./unread.css', import.meta.url) });
 const withCheck = onDemand(load, { isOptional: true });
 
-const PAUSE_MS = 1000; // between two reads that the user has not asked for
-
 /** @type {import('./unread_panel.js').UnreadPanel | undefined} */
 let panel;
 
 /** @param {(channelId: string) => boolean} isGone */
 export const forgetUnread = (isGone) => panel?.forget(isGone);
-
-/** @type {(task: () => unknown) => () => void} Runs it at once, or after the pause if it has just run. */
-export function paced(task) {
-  let calls = 0;
-  return async function run() {
-    if ((calls += 1) > 1) return;
-    await task();
-    setTimeout(() => {
-      const isDue = calls > 1;
-      calls = 0;
-      if (isDue) run();
-    }, PAUSE_MS);
-  };
-}
 
 /** @type {(parts: Parts, items: Item[]) => Item[]} What is new in the inbox, and in none of the sidebar's unread conversations. */
 export function beyondSidebar({ channels, sidebar }, items) {

@@ -15,7 +15,8 @@ import { session, tab } from '../store/state.js';
 import { checkOverrides, scanInbox } from './inbox_scan.js';
 import { markOpened } from './opened_marks.js';
 import { askToReadAll, byPlace, markOf, unreadPart } from './read_all.js';
-import { beyondSidebar, paced } from './unread.js';
+import { beyondSidebar } from './unread.js';
+import { paced } from '../lib/paced.js';
 import { UnreadGroup } from './unread_group.js';
 
 export { askToReadAll };
@@ -52,9 +53,12 @@ async function check(parts) {
       );
     else if (error?.reason === 'CHANNEL_NOT_FOUND') overrides.change(own.map(([id, field]) => [id, field, null]));
   }
+  await channels.learn(unlisted.filter((id) => channels.hasCustomers && channels.isPrivate(id)));
+  /** @param {string} channelId */
+  const isJoined = (channelId) => channels.isListed(channelId) || channels.about(channelId)?.hasEndUsers;
   await checkOverrides(
     client,
-    (channelId) => !channels.hasListedJoined || channels.isListed(channelId) || channelId === timeline.channelId,
+    (channelId) => !channels.hasListedJoined || isJoined(channelId) || channelId === timeline.channelId,
     (channelId) => !channels.isListed(channelId) && !unlisted.includes(channelId),
   ); // the next check looks it up
   if (channels.hasListedJoined) await markOpened(parts);
