@@ -7,6 +7,7 @@
 extern const struct command_rule accounts_rules[];
 extern const struct refusal_row accounts_refusals[];
 extern const struct method_row email_methods[];
+extern const struct method_row end_user_methods[];
 extern const struct method_row guest_methods[];
 extern const struct method_row import_user_methods[];
 extern const struct method_row password_methods[];
@@ -36,7 +37,7 @@ static void finish(void *state)
 
 const struct service accounts_service = {
     .methods = {email_methods, password_methods, profile_methods, token_methods, user_methods,
-                import_user_methods, guest_methods},
+                import_user_methods, guest_methods, end_user_methods},
     .rules = accounts_rules,
     .refusals = accounts_refusals,
     .state_size = sizeof(struct account_indexes),

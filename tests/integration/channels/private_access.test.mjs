@@ -157,8 +157,8 @@ const ON_CHANNEL = {
   PurgeChannel: [[on({ upToSequence: 1 }), FORBIDDEN, FORBIDDEN, OK]],
   DeleteChannel: [[on(), FORBIDDEN, OK, OK]],
   AddChannelMembers: [
-    [on({ userIds: ['new'] }), OK, OK, OK],
-    [on({ userIds: ['manager'] }), OK, FORBIDDEN, OK],
+    [on({ userIds: ['new'] }), FORBIDDEN, OK, OK],
+    [on({ userIds: ['manager'] }), FORBIDDEN, FORBIDDEN, OK],
   ],
   RemoveChannelMember: [
     [on({ userId: 'bob' }), FORBIDDEN, OK, OK],
@@ -270,7 +270,7 @@ const SLACK_ON_CHANNEL = {
   'conversations.open': [[slack(), WRONG_TYPE, WRONG_TYPE, WRONG_TYPE]],
   'conversations.join': [[slack(), WRONG_TYPE, NO_SCOPE, WRONG_TYPE]],
   'conversations.leave': [[slack(), OK, OK, OK]],
-  'conversations.invite': [[slack({ users: 'new' }), OK, OK, OK]],
+  'conversations.invite': [[slack({ users: 'new' }), NO_SCOPE, OK, OK]],
   'conversations.setTopic': [[slack({ topic: 'New' }), OK, NO_SCOPE, OK]],
   'conversations.archive': [[slack(), NO_SCOPE, OK, OK]],
   'conversations.unarchive': [[slack(), ...Array(3).fill('SLACK not_archived')]],

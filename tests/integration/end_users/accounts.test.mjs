@@ -143,7 +143,10 @@ test('nothing gives an end user a login, a role, a group, a public channel or ow
     assert.equal(await outcome('boss', method, request), expected, method);
   }
   assert.equal(await outcome({}, 'Login', { userId, password: PASSWORD }), 'UNAUTHENTICATED LOGIN_FAILED');
-  assert.equal(await outcome('backend', 'SetChannelOwner', { channelId, userId }), 'FAILED_PRECONDITION MEMBER_IS_GUEST');
+  assert.equal(
+    await outcome('backend', 'SetChannelOwner', { channelId, userId }),
+    'FAILED_PRECONDITION MEMBER_IS_GUEST',
+  );
 });
 
 test('each reader sees only their part of an end user', async () => {
@@ -203,7 +206,9 @@ test('the back end bans and erases end users, and nobody else', async () => {
   const channelId = await createRoom(team, [userId, 'ann']);
   await say(header, channelId, 'buy now');
   const streams = await Promise.all(
-    ['grpc', 'connect'].map((protocol) => openStream(team, protocol, team.follower, header, 'Subscribe', { channelId })),
+    ['grpc', 'connect'].map((protocol) =>
+      openStream(team, protocol, team.follower, header, 'Subscribe', { channelId }),
+    ),
   );
   const ws = await WsClient.open(team.follower.http, { headers: header });
   for (const method of ['SetDisabled', 'EraseUser']) {
@@ -225,7 +230,10 @@ test('the back end bans and erases end users, and nobody else', async () => {
   await call('backend', 'EraseUser', { userId, eraseMessages: true });
   await until('the erasure to end', async () => !(await userOf('root', userId)).isErasing);
   const erased = await userOf('root', userId);
-  assert.deepEqual([erased.isErased, erased.displayName, erased.subject, erased.metadata], [true, userId, undefined, undefined]);
+  assert.deepEqual(
+    [erased.isErased, erased.displayName, erased.subject, erased.metadata],
+    [true, userId, undefined, undefined],
+  );
   assert.equal(await outcome('backend', 'GetEndUser', { subject: 'c:9' }), NO_USER);
   const { messages } = await call('ann', 'ReadHistory', { channelId });
   assert.doesNotMatch(messages.map(textOf).join(), /buy/);
