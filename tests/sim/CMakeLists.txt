@@ -79,7 +79,7 @@ set_tests_properties(node_sim_replicas PROPERTIES TIMEOUT 600 LABELS sim_long)
 # From 6000000000 on, frequent read rounds ask only a majority.
 add_test(NAME node_sim_reads COMMAND raftogram-sim --seed 6000000000 --runs 60)
 set_tests_properties(node_sim_reads PROPERTIES TIMEOUT 600 LABELS sim_long)
-# From 8000000000 on, a third have a team, and from 15000000000 on it has all generators. These
+# From 8000000000 on, a third have a team, and from 16000000000 on it has all generators. These
 # must exercise every kind of command and every job.
 add_test(NAME node_sim_team COMMAND raftogram-sim --team --coverage --seed 16000000000 --runs 432)
 set_tests_properties(node_sim_team PROPERTIES TIMEOUT 600 LABELS sim_long)
