@@ -253,7 +253,7 @@ export interface SubscriptionHandlers {
   onPresence?(presence: Presence, subscription: Subscription): void;
   /** What SendSignal has sent. */
   onSignal?(signal: Signal, subscription: Subscription): void;
-  /** Read marks that have moved, in a channel with `sharesReads`. ListChannelMembers has all of them. */
+  /** In a channel with `sharesReads`: all read marks at first, and then those that move. */
   onReads?(reads: { userId: string; sequence: string }[], subscription: Subscription): void;
 }
 
@@ -363,6 +363,8 @@ export interface ChannelWatch {
   readonly inboxUnread: number;
   /** In `onChanges`: the organization's retention policy has changed since the last call. */
   readonly hasRetentionChanged: boolean;
+  /** With `defersEndUsers`: the list has left out a channel. */
+  readonly hasDeferred: boolean;
   /** False while the list is being read, at first and after a reconnect. */
   readonly isComplete: boolean;
   readonly state: 'waiting' | 'live' | 'ended';
@@ -1018,7 +1020,7 @@ export interface Methods {
     timestampUnixMs?: string | number; payload?: string; parentKey?: string; alsoInChannel?: boolean;
     mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean; isHere?: boolean;
     groupIds?: ReadonlyArray<string> }; fileIds?: ReadonlyArray<string>; reactions?: ReadonlyArray<{ authorId?: string;
-    emoji?: string }>; isPinned?: boolean }> },
+    emoji?: string }>; isPinned?: boolean; metadata?: Record<string, string> }> },
     { results: Array<{ outcome: 'OUTCOME_UNSPECIFIED' | 'STORED' | 'EXISTS' | 'INVALID' | 'TOO_LARGE' | 'AUTHOR_ERASED' | 'FILE_NOT_FOUND';
     isOrphan: boolean; isLate: boolean; refusedReactionCount: number; isPinRefused: boolean }> }];
   FindImported: [{ channelId?: string; sourceKeys?: ReadonlyArray<string>; fileNames?: ReadonlyArray<string>;
@@ -1026,8 +1028,8 @@ export interface Methods {
     timestampUnixMs?: string | number; payload?: string; parentKey?: string; alsoInChannel?: boolean;
     mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean; isHere?: boolean;
     groupIds?: ReadonlyArray<string> }; fileIds?: ReadonlyArray<string>; reactions?: ReadonlyArray<{ authorId?: string;
-    emoji?: string }>; isPinned?: boolean }>; listsMembers?: boolean }, { exists: Array<boolean>;
-    isFileMissing: Array<boolean>; isMemberListed: Array<boolean>; listedMemberCount: number;
+    emoji?: string }>; isPinned?: boolean; metadata?: Record<string, string> }>; listsMembers?: boolean },
+    { exists: Array<boolean>; isFileMissing: Array<boolean>; isMemberListed: Array<boolean>; listedMemberCount: number;
     hasImportedMessages: boolean; isComplete: Array<boolean>; earliestUnixMs: string; sequences: Array<string>;
     importedMemberIds: Array<string>; hasOtherMembers: boolean; canRemoveMembers: boolean;
     newestImportedUnixMs: string }];

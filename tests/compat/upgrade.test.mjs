@@ -176,6 +176,7 @@ test(`the methods of a new format are refused beside ${release.name}, and work a
   const metadata = { order: '4711' };
   const calls = Object.entries({
     GetHold: { holdId: 'case' },
+    SetEndUser: { subject: 'customer:1' },
     Export: { format: 'html' },
     SendMessage: { ...edit, erasesEarlier: true },
     SendMessages: { messages: [{ channelId: 'a', metadata }] },
@@ -187,6 +188,8 @@ test(`the methods of a new format are refused beside ${release.name}, and work a
   const assertAll = async (outcome) => {
     for (const [method, request] of calls)
       assert.equal(await outcomeOf(team.grpc(upgraded, team.root, method, request)), outcome, method);
+    const customer = bearer(team.issuer.token('customer:2', ['admin'], { end_user: true }));
+    assert.equal(await outcomeOf(team.grpc(upgraded, customer, 'WhoAmI')), outcome, 'a first login');
   };
 
   await restartAs(cluster, upgraded, TODAY);

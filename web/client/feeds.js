@@ -117,6 +117,7 @@ export class ChannelWatch extends Feed {
   inboxUnread = 0;
   hasRetentionChanged = false; // according to the latest response
   isComplete = false; // the current subscription has listed every channel
+  hasDeferred = false; // except for some that have end users
   /** @type {Set<string>} ids from an earlier subscription that the current one has not listed yet */
   #unconfirmed = new Set();
 
@@ -142,9 +143,9 @@ export class ChannelWatch extends Feed {
   /**
    * Returns the changes, with one more for each channel that a complete list no longer has.
    * @typedef {{channel: {channelId: string, hasEndUsers?: boolean}, unread?: object, isGone?: boolean, isHidden?: boolean}} Change
-   * @param {{changes?: Change[], isComplete?: boolean, inboxUnread?: number, hasRetentionChanged?: boolean}} page
+   * @param {{changes?: Change[], isComplete?: boolean, inboxUnread?: number, hasRetentionChanged?: boolean, hasDeferred?: boolean}} page
    */
-  advance({ changes = [], isComplete = false, inboxUnread = 0, hasRetentionChanged = false }) {
+  advance({ changes = [], isComplete = false, inboxUnread = 0, hasRetentionChanged = false, hasDeferred = false }) {
     for (const { channel } of changes) this.#unconfirmed.delete(channel.channelId);
     const missing = isComplete ? [...this.#unconfirmed] : [];
     /** @type {Change[]} */
@@ -153,7 +154,10 @@ export class ChannelWatch extends Feed {
       if (isGone || isHidden) this.channels.delete(channel.channelId);
       else this.channels.set(channel.channelId, { channel, unread });
     }
-    if (isComplete) this.#unconfirmed.clear();
+    if (isComplete) {
+      this.#unconfirmed.clear();
+      this.hasDeferred = hasDeferred;
+    }
     this.isComplete ||= isComplete;
     this.inboxUnread = inboxUnread;
     this.hasRetentionChanged = hasRetentionChanged;

@@ -18,7 +18,7 @@ export const LABELS = new Map(Object.entries({
   'DeleteGroup SetGroup SetGroupChannels': t('Changing a group'),
   'BeginTotp ConfirmTotp RemoveTotp': t('Changing a second factor'),
   'AdoptHook CreateIncomingHook CreateOutgoingHook DeleteHook': t('Changing a webhook'),
-  'AddChannelMembers ConnectIdentity LinkIdentity RemoveChannelMember SetAvatar SetGuest SetRoles': t('Changing an account'),
+  'AddChannelMembers ConnectIdentity LinkIdentity RemoveChannelMember SetAvatar SetEndUser SetGuest SetRoles': t('Changing an account'),
   'DeleteEmoji SetEmoji': t('Changing an emoji'),
   'ReleaseHold SetHold SetLinks SetOrganization SetRetentionPolicy': t('Changing the organization'),
   'CancelScheduled ScheduleMessage': t('Changing what is scheduled'),

@@ -445,7 +445,7 @@ type Hook struct {
 	Name              string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	IsIncoming        bool                   `protobuf:"varint,3,opt,name=is_incoming,json=isIncoming,proto3" json:"is_incoming,omitempty"`
 	Url               string                 `protobuf:"bytes,4,opt,name=url,proto3" json:"url,omitempty"`                                                       // of an outgoing hook, only the origin
-	DeliveredSequence uint64                 `protobuf:"varint,5,opt,name=delivered_sequence,json=deliveredSequence,proto3" json:"delivered_sequence,omitempty"` // up to a second old
+	DeliveredSequence uint64                 `protobuf:"varint,5,opt,name=delivered_sequence,json=deliveredSequence,proto3" json:"delivered_sequence,omitempty"` // up to a second old; 0 with all_conversations
 	LastError         string                 `protobuf:"bytes,6,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`                          // of an outgoing hook's deliveries
 	Format            HookFormat             `protobuf:"varint,7,opt,name=format,proto3,enum=raftogram.v1.HookFormat" json:"format,omitempty"`
 	CreatorId         string                 `protobuf:"bytes,8,opt,name=creator_id,json=creatorId,proto3" json:"creator_id,omitempty"`

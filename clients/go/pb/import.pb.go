@@ -80,7 +80,7 @@ const (
 	ImportResult_OUTCOME_UNSPECIFIED ImportResult_Outcome = 0
 	ImportResult_STORED              ImportResult_Outcome = 1
 	ImportResult_EXISTS              ImportResult_Outcome = 2 // it was imported before; it may have been edited, deleted or purged since
-	ImportResult_INVALID             ImportResult_Outcome = 3 // a key, the author, the time, the mentions or the file ids are invalid
+	ImportResult_INVALID             ImportResult_Outcome = 3 // a key, the author, the time, the mentions, the file ids or the metadata are invalid
 	ImportResult_TOO_LARGE           ImportResult_Outcome = 4 // the payload: see max_payload_bytes
 	ImportResult_AUTHOR_ERASED       ImportResult_Outcome = 5
 	ImportResult_FILE_NOT_FOUND      ImportResult_Outcome = 6 // an upload is missing or has expired
@@ -811,7 +811,8 @@ type ImportedMessage struct {
 	// Also added to a message that exists, once each: one that was taken back here stays so.
 	// For more reactions than a batch takes, repeat the message in the next one.
 	Reactions     []*ImportedReaction `protobuf:"bytes,9,rep,name=reactions,proto3" json:"reactions,omitempty"`
-	IsPinned      bool                `protobuf:"varint,10,opt,name=is_pinned,json=isPinned,proto3" json:"is_pinned,omitempty"` // also applies to a message that exists, once: one that was unpinned here stays so
+	IsPinned      bool                `protobuf:"varint,10,opt,name=is_pinned,json=isPinned,proto3" json:"is_pinned,omitempty"`                                                          // also applies to a message that exists, once: one that was unpinned here stays so
+	Metadata      map[string]string   `protobuf:"bytes,11,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // as in SendMessage
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -914,6 +915,13 @@ func (x *ImportedMessage) GetIsPinned() bool {
 		return x.IsPinned
 	}
 	return false
+}
+
+func (x *ImportedMessage) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
 }
 
 // At most 250 messages, 500 reactions and 1 MiB encoded.
@@ -1404,7 +1412,7 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\funused_bytes\x18\b \x01(\x04R\vunusedBytes\"E\n" +
 	"\x10ImportedReaction\x12\x1b\n" +
 	"\tauthor_id\x18\x01 \x01(\tR\bauthorId\x12\x14\n" +
-	"\x05emoji\x18\x02 \x01(\tR\x05emoji\"\x87\x03\n" +
+	"\x05emoji\x18\x02 \x01(\tR\x05emoji\"\x8d\x04\n" +
 	"\x0fImportedMessage\x12\x1d\n" +
 	"\n" +
 	"source_key\x18\x01 \x01(\tR\tsourceKey\x12\x1b\n" +
@@ -1418,7 +1426,11 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\bfile_ids\x18\b \x03(\tR\afileIds\x12<\n" +
 	"\treactions\x18\t \x03(\v2\x1e.raftogram.v1.ImportedReactionR\treactions\x12\x1b\n" +
 	"\tis_pinned\x18\n" +
-	" \x01(\bR\bisPinned\"q\n" +
+	" \x01(\bR\bisPinned\x12G\n" +
+	"\bmetadata\x18\v \x03(\v2+.raftogram.v1.ImportedMessage.MetadataEntryR\bmetadata\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"q\n" +
 	"\x15ImportMessagesRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x129\n" +
@@ -1488,7 +1500,7 @@ func file_raftogram_v1_import_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_import_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_raftogram_v1_import_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_raftogram_v1_import_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_raftogram_v1_import_proto_goTypes = []any{
 	(ImportChannelRequest_Kind)(0), // 0: raftogram.v1.ImportChannelRequest.Kind
 	(ImportResult_Outcome)(0),      // 1: raftogram.v1.ImportResult.Outcome
@@ -1504,31 +1516,33 @@ var file_raftogram_v1_import_proto_goTypes = []any{
 	(*ImportMessagesResponse)(nil), // 11: raftogram.v1.ImportMessagesResponse
 	(*FindImportedRequest)(nil),    // 12: raftogram.v1.FindImportedRequest
 	(*FindImportedResponse)(nil),   // 13: raftogram.v1.FindImportedResponse
-	(*Mentioned)(nil),              // 14: raftogram.v1.Mentioned
+	nil,                            // 14: raftogram.v1.ImportedMessage.MetadataEntry
+	(*Mentioned)(nil),              // 15: raftogram.v1.Mentioned
 }
 var file_raftogram_v1_import_proto_depIdxs = []int32{
 	0,  // 0: raftogram.v1.ImportChannelRequest.kind:type_name -> raftogram.v1.ImportChannelRequest.Kind
 	0,  // 1: raftogram.v1.ImportChannelResponse.kind:type_name -> raftogram.v1.ImportChannelRequest.Kind
 	6,  // 2: raftogram.v1.ImportChannelResponse.space:type_name -> raftogram.v1.NodeSpace
-	14, // 3: raftogram.v1.ImportedMessage.mentioned:type_name -> raftogram.v1.Mentioned
+	15, // 3: raftogram.v1.ImportedMessage.mentioned:type_name -> raftogram.v1.Mentioned
 	7,  // 4: raftogram.v1.ImportedMessage.reactions:type_name -> raftogram.v1.ImportedReaction
-	8,  // 5: raftogram.v1.ImportMessagesRequest.messages:type_name -> raftogram.v1.ImportedMessage
-	1,  // 6: raftogram.v1.ImportResult.outcome:type_name -> raftogram.v1.ImportResult.Outcome
-	10, // 7: raftogram.v1.ImportMessagesResponse.results:type_name -> raftogram.v1.ImportResult
-	8,  // 8: raftogram.v1.FindImportedRequest.messages:type_name -> raftogram.v1.ImportedMessage
-	2,  // 9: raftogram.v1.Import.ImportUser:input_type -> raftogram.v1.ImportUserRequest
-	4,  // 10: raftogram.v1.Import.ImportChannel:input_type -> raftogram.v1.ImportChannelRequest
-	9,  // 11: raftogram.v1.Import.ImportMessages:input_type -> raftogram.v1.ImportMessagesRequest
-	12, // 12: raftogram.v1.Import.FindImported:input_type -> raftogram.v1.FindImportedRequest
-	3,  // 13: raftogram.v1.Import.ImportUser:output_type -> raftogram.v1.ImportUserResponse
-	5,  // 14: raftogram.v1.Import.ImportChannel:output_type -> raftogram.v1.ImportChannelResponse
-	11, // 15: raftogram.v1.Import.ImportMessages:output_type -> raftogram.v1.ImportMessagesResponse
-	13, // 16: raftogram.v1.Import.FindImported:output_type -> raftogram.v1.FindImportedResponse
-	13, // [13:17] is the sub-list for method output_type
-	9,  // [9:13] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	14, // 5: raftogram.v1.ImportedMessage.metadata:type_name -> raftogram.v1.ImportedMessage.MetadataEntry
+	8,  // 6: raftogram.v1.ImportMessagesRequest.messages:type_name -> raftogram.v1.ImportedMessage
+	1,  // 7: raftogram.v1.ImportResult.outcome:type_name -> raftogram.v1.ImportResult.Outcome
+	10, // 8: raftogram.v1.ImportMessagesResponse.results:type_name -> raftogram.v1.ImportResult
+	8,  // 9: raftogram.v1.FindImportedRequest.messages:type_name -> raftogram.v1.ImportedMessage
+	2,  // 10: raftogram.v1.Import.ImportUser:input_type -> raftogram.v1.ImportUserRequest
+	4,  // 11: raftogram.v1.Import.ImportChannel:input_type -> raftogram.v1.ImportChannelRequest
+	9,  // 12: raftogram.v1.Import.ImportMessages:input_type -> raftogram.v1.ImportMessagesRequest
+	12, // 13: raftogram.v1.Import.FindImported:input_type -> raftogram.v1.FindImportedRequest
+	3,  // 14: raftogram.v1.Import.ImportUser:output_type -> raftogram.v1.ImportUserResponse
+	5,  // 15: raftogram.v1.Import.ImportChannel:output_type -> raftogram.v1.ImportChannelResponse
+	11, // 16: raftogram.v1.Import.ImportMessages:output_type -> raftogram.v1.ImportMessagesResponse
+	13, // 17: raftogram.v1.Import.FindImported:output_type -> raftogram.v1.FindImportedResponse
+	14, // [14:18] is the sub-list for method output_type
+	10, // [10:14] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_import_proto_init() }
@@ -1543,7 +1557,7 @@ func file_raftogram_v1_import_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_import_proto_rawDesc), len(file_raftogram_v1_import_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1585,7 +1585,8 @@ type StoredMessage struct {
 	//
 	//	*StoredMessage_IsRewritten
 	Revision isStoredMessage_Revision `protobuf_oneof:"revision"`
-	// Of a MESSAGE or EDIT. That of the latest edit that has any counts. JSON leaves the field out if it is empty.
+	// Of a MESSAGE or EDIT. The latest edit has the current one, even if it was sent without. JSON leaves the field out
+	// if it is empty.
 	Metadata      map[string]string `protobuf:"bytes,24,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3878,12 +3879,14 @@ type SearchMessagesResponse_IsFiltered struct {
 func (*SearchMessagesResponse_IsFiltered) isSearchMessagesResponse_Filter() {}
 
 type ListChannelsRequest struct {
-	state           protoimpl.MessageState     `protogen:"open.v1"`
-	AfterChannelId  string                     `protobuf:"bytes,1,opt,name=after_channel_id,json=afterChannelId,proto3" json:"after_channel_id,omitempty"`
-	Limit           uint32                     `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`                                                   // 0 means 100; at most 1000
-	Prefix          string                     `protobuf:"bytes,3,opt,name=prefix,proto3" json:"prefix,omitempty"`                                                  // of channel ids
-	JoinedOnly      bool                       `protobuf:"varint,4,opt,name=joined_only,json=joinedOnly,proto3" json:"joined_only,omitempty"`                       // only what the reader has joined, without archived and hidden channels
-	Query           string                     `protobuf:"bytes,5,opt,name=query,proto3" json:"query,omitempty"`                                                    // a word of the id, name or topic begins with it, regardless of case and accents
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	AfterChannelId string                 `protobuf:"bytes,1,opt,name=after_channel_id,json=afterChannelId,proto3" json:"after_channel_id,omitempty"`
+	Limit          uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`                             // 0 means 100; at most 1000
+	Prefix         string                 `protobuf:"bytes,3,opt,name=prefix,proto3" json:"prefix,omitempty"`                            // of channel ids
+	JoinedOnly     bool                   `protobuf:"varint,4,opt,name=joined_only,json=joinedOnly,proto3" json:"joined_only,omitempty"` // only what the reader has joined, without archived and hidden channels
+	// A word of the id, name or topic begins with it, regardless of case and accents. It finds a channel with end users
+	// only for its members, with member_id, and for holders of `conversations: [access]`.
+	Query           string                     `protobuf:"bytes,5,opt,name=query,proto3" json:"query,omitempty"`
 	ReaderId        string                     `protobuf:"bytes,6,opt,name=reader_id,json=readerId,proto3" json:"reader_id,omitempty"`                              // for joined_only; empty: the caller
 	WithPermissions bool                       `protobuf:"varint,7,opt,name=with_permissions,json=withPermissions,proto3" json:"with_permissions,omitempty"`        // each channel has `permissions`
 	Kinds           []ListChannelsRequest_Kind `protobuf:"varint,8,rep,packed,name=kinds,proto3,enum=raftogram.v1.ListChannelsRequest_Kind" json:"kinds,omitempty"` // only channels of these kinds; none means all
@@ -6168,7 +6171,13 @@ type WatchChannelsResponse struct {
 	// Types that are valid to be assigned to Policy:
 	//
 	//	*WatchChannelsResponse_HasRetentionChanged
-	Policy        isWatchChannelsResponse_Policy `protobuf_oneof:"policy"`
+	Policy isWatchChannelsResponse_Policy `protobuf_oneof:"policy"`
+	// With is_complete, set if defers_end_users has left out a channel. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Deferral:
+	//
+	//	*WatchChannelsResponse_HasDeferred
+	Deferral      isWatchChannelsResponse_Deferral `protobuf_oneof:"deferral"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6240,6 +6249,22 @@ func (x *WatchChannelsResponse) GetHasRetentionChanged() bool {
 	return false
 }
 
+func (x *WatchChannelsResponse) GetDeferral() isWatchChannelsResponse_Deferral {
+	if x != nil {
+		return x.Deferral
+	}
+	return nil
+}
+
+func (x *WatchChannelsResponse) GetHasDeferred() bool {
+	if x != nil {
+		if x, ok := x.Deferral.(*WatchChannelsResponse_HasDeferred); ok {
+			return x.HasDeferred
+		}
+	}
+	return false
+}
+
 type isWatchChannelsResponse_Policy interface {
 	isWatchChannelsResponse_Policy()
 }
@@ -6249,6 +6274,16 @@ type WatchChannelsResponse_HasRetentionChanged struct {
 }
 
 func (*WatchChannelsResponse_HasRetentionChanged) isWatchChannelsResponse_Policy() {}
+
+type isWatchChannelsResponse_Deferral interface {
+	isWatchChannelsResponse_Deferral()
+}
+
+type WatchChannelsResponse_HasDeferred struct {
+	HasDeferred bool `protobuf:"varint,5,opt,name=has_deferred,json=hasDeferred,proto3,oneof"`
+}
+
+func (*WatchChannelsResponse_HasDeferred) isWatchChannelsResponse_Deferral() {}
 
 // What a channel keeps; 0: no limit. Only max_age_ms can remove the newest message.
 type Retention struct {
@@ -10540,14 +10575,17 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\tis_hidden\x18\x05 \x01(\bH\x01R\bisHiddenB\x06\n" +
 	"\x04moveB\f\n" +
 	"\n" +
-	"visibility\"\xd2\x01\n" +
+	"visibility\"\x83\x02\n" +
 	"\x15WatchChannelsResponse\x125\n" +
 	"\achanges\x18\x01 \x03(\v2\x1b.raftogram.v1.ChannelChangeR\achanges\x12\x1f\n" +
 	"\vis_complete\x18\x02 \x01(\bR\n" +
 	"isComplete\x12!\n" +
 	"\finbox_unread\x18\x03 \x01(\rR\vinboxUnread\x124\n" +
-	"\x15has_retention_changed\x18\x04 \x01(\bH\x00R\x13hasRetentionChangedB\b\n" +
-	"\x06policy\"\xca\x01\n" +
+	"\x15has_retention_changed\x18\x04 \x01(\bH\x00R\x13hasRetentionChanged\x12#\n" +
+	"\fhas_deferred\x18\x05 \x01(\bH\x01R\vhasDeferredB\b\n" +
+	"\x06policyB\n" +
+	"\n" +
+	"\bdeferral\"\xca\x01\n" +
 	"\tRetention\x12!\n" +
 	"\fmax_messages\x18\x01 \x01(\x04R\vmaxMessages\x12\x1b\n" +
 	"\tmax_bytes\x18\x02 \x01(\x04R\bmaxBytes\x12\x1c\n" +
@@ -11364,6 +11402,7 @@ func file_raftogram_v1_messaging_proto_init() {
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[75].OneofWrappers = []any{
 		(*WatchChannelsResponse_HasRetentionChanged)(nil),
+		(*WatchChannelsResponse_HasDeferred)(nil),
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[76].OneofWrappers = []any{
 		(*Retention_ExpireNewest)(nil),

@@ -7,5 +7,6 @@ admin:
 member: {channels: {"*": [read, send, create]}, conversations: [create]}
 bot: {channels: {"*": [read, send]}}
 sender: {channels: {"*": [send]}}
+backend: {conversations: [create, access]}
 monitor: {cluster: [status]}
 backup: {cluster: [backup]}

@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "chat/hooks/apply_hooks.h"
+#include "chat/hooks/apply_periods.h"
 #include "chat/trash/apply_trashed.h"
 
 struct bytes owners_find_next(struct record_access *records, uint64_t life, struct bytes oldest,
@@ -44,6 +45,7 @@ void owners_replace_guest(const struct attended *at, struct bytes user_id)
         return;
     }
     conversation.owner = owners_find_successor(records, at->life, conversation.oldest);
+    records_end_period(records, at->life, at->stored_id);
     joins_put_conversation(at, &conversation);
     records_note_new_owner(records, at->life);
     struct trashed trashed;

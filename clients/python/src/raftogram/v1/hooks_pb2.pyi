@@ -222,7 +222,7 @@ class Hook(_message.Message):
     url: _builtins.str
     """of an outgoing hook, only the origin"""
     delivered_sequence: _builtins.int
-    """up to a second old"""
+    """up to a second old; 0 with all_conversations"""
     last_error: _builtins.str
     """of an outgoing hook's deliveries"""
     format: Global___HookFormat.ValueType

@@ -360,6 +360,26 @@ Global___ImportedReaction: _TypeAlias = ImportedReaction  # noqa: Y015
 class ImportedMessage(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    @_typing.final
+    class MetadataEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.str
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.str = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     SOURCE_KEY_FIELD_NUMBER: _builtins.int
     AUTHOR_ID_FIELD_NUMBER: _builtins.int
     TIMESTAMP_UNIX_MS_FIELD_NUMBER: _builtins.int
@@ -370,6 +390,7 @@ class ImportedMessage(_message.Message):
     FILE_IDS_FIELD_NUMBER: _builtins.int
     REACTIONS_FIELD_NUMBER: _builtins.int
     IS_PINNED_FIELD_NUMBER: _builtins.int
+    METADATA_FIELD_NUMBER: _builtins.int
     source_key: _builtins.str
     author_id: _builtins.str
     """An account's id. For an integration without one, its name, which readers show as it is: 1 to 256 bytes."""
@@ -398,6 +419,10 @@ class ImportedMessage(_message.Message):
         For more reactions than a batch takes, repeat the message in the next one.
         """
 
+    @_builtins.property
+    def metadata(self) -> _containers.ScalarMap[_builtins.str, _builtins.str]:
+        """as in SendMessage"""
+
     def __init__(
         self,
         *,
@@ -411,10 +436,11 @@ class ImportedMessage(_message.Message):
         file_ids: _abc.Iterable[_builtins.str] | None = ...,
         reactions: _abc.Iterable[Global___ImportedReaction] | None = ...,
         is_pinned: _builtins.bool = ...,
+        metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["mentioned", b"mentioned"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["also_in_channel", b"also_in_channel", "author_id", b"author_id", "file_ids", b"file_ids", "is_pinned", b"is_pinned", "mentioned", b"mentioned", "parent_key", b"parent_key", "payload", b"payload", "reactions", b"reactions", "source_key", b"source_key", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["also_in_channel", b"also_in_channel", "author_id", b"author_id", "file_ids", b"file_ids", "is_pinned", b"is_pinned", "mentioned", b"mentioned", "metadata", b"metadata", "parent_key", b"parent_key", "payload", b"payload", "reactions", b"reactions", "source_key", b"source_key", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -460,7 +486,7 @@ class ImportResult(_message.Message):
         EXISTS: ImportResult._Outcome.ValueType  # 2
         """it was imported before; it may have been edited, deleted or purged since"""
         INVALID: ImportResult._Outcome.ValueType  # 3
-        """a key, the author, the time, the mentions or the file ids are invalid"""
+        """a key, the author, the time, the mentions, the file ids or the metadata are invalid"""
         TOO_LARGE: ImportResult._Outcome.ValueType  # 4
         """the payload: see max_payload_bytes"""
         AUTHOR_ERASED: ImportResult._Outcome.ValueType  # 5
@@ -475,7 +501,7 @@ class ImportResult(_message.Message):
     EXISTS: ImportResult.Outcome.ValueType  # 2
     """it was imported before; it may have been edited, deleted or purged since"""
     INVALID: ImportResult.Outcome.ValueType  # 3
-    """a key, the author, the time, the mentions or the file ids are invalid"""
+    """a key, the author, the time, the mentions, the file ids or the metadata are invalid"""
     TOO_LARGE: ImportResult.Outcome.ValueType  # 4
     """the payload: see max_payload_bytes"""
     AUTHOR_ERASED: ImportResult.Outcome.ValueType  # 5

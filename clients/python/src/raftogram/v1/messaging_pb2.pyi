@@ -721,7 +721,9 @@ class StoredMessage(_message.Message):
     def interaction(self) -> Global___Interaction: ...
     @_builtins.property
     def metadata(self) -> _containers.ScalarMap[_builtins.str, _builtins.str]:
-        """Of a MESSAGE or EDIT. That of the latest edit that has any counts. JSON leaves the field out if it is empty."""
+        """Of a MESSAGE or EDIT. The latest edit has the current one, even if it was sent without. JSON leaves the field out
+        if it is empty.
+        """
 
     def __init__(
         self,
@@ -1657,7 +1659,9 @@ class ListChannelsRequest(_message.Message):
     joined_only: _builtins.bool
     """only what the reader has joined, without archived and hidden channels"""
     query: _builtins.str
-    """a word of the id, name or topic begins with it, regardless of case and accents"""
+    """A word of the id, name or topic begins with it, regardless of case and accents. It finds a channel with end users
+    only for its members, with member_id, and for holders of `conversations: [access]`.
+    """
     reader_id: _builtins.str
     """for joined_only; empty: the caller"""
     with_permissions: _builtins.bool
@@ -2730,11 +2734,13 @@ class WatchChannelsResponse(_message.Message):
     IS_COMPLETE_FIELD_NUMBER: _builtins.int
     INBOX_UNREAD_FIELD_NUMBER: _builtins.int
     HAS_RETENTION_CHANGED_FIELD_NUMBER: _builtins.int
+    HAS_DEFERRED_FIELD_NUMBER: _builtins.int
     is_complete: _builtins.bool
     """set once: every channel has now been sent"""
     inbox_unread: _builtins.int
     """counted up to 100; a response is also sent when only the inbox has changed"""
     has_retention_changed: _builtins.bool
+    has_deferred: _builtins.bool
     @_builtins.property
     def changes(self) -> _containers.RepeatedCompositeFieldContainer[Global___ChannelChange]: ...
     def __init__(
@@ -2744,13 +2750,19 @@ class WatchChannelsResponse(_message.Message):
         is_complete: _builtins.bool = ...,
         inbox_unread: _builtins.int = ...,
         has_retention_changed: _builtins.bool = ...,
+        has_deferred: _builtins.bool = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["has_retention_changed", b"has_retention_changed", "policy", b"policy"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["deferral", b"deferral", "has_deferred", b"has_deferred", "has_retention_changed", b"has_retention_changed", "policy", b"policy"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["changes", b"changes", "has_retention_changed", b"has_retention_changed", "inbox_unread", b"inbox_unread", "is_complete", b"is_complete", "policy", b"policy"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["changes", b"changes", "deferral", b"deferral", "has_deferred", b"has_deferred", "has_retention_changed", b"has_retention_changed", "inbox_unread", b"inbox_unread", "is_complete", b"is_complete", "policy", b"policy"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    _WhichOneofReturnType_deferral: _TypeAlias = _typing.Literal["has_deferred"]  # noqa: Y015
+    _WhichOneofArgType_deferral: _TypeAlias = _typing.Literal["deferral", b"deferral"]  # noqa: Y015
     _WhichOneofReturnType_policy: _TypeAlias = _typing.Literal["has_retention_changed"]  # noqa: Y015
     _WhichOneofArgType_policy: _TypeAlias = _typing.Literal["policy", b"policy"]  # noqa: Y015
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_deferral) -> _WhichOneofReturnType_deferral | None: ...
+    @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_policy) -> _WhichOneofReturnType_policy | None: ...
 
 Global___WatchChannelsResponse: _TypeAlias = WatchChannelsResponse  # noqa: Y015
