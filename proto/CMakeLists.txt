@@ -5,6 +5,7 @@ set(PROTO_FILES
     raftogram/v1/accounts.proto
     raftogram/v1/hooks.proto
     raftogram/v1/push.proto
+    raftogram/v1/calls.proto
     raftogram/v1/apps.proto
     raftogram/v1/import.proto
     phalanx/kv.proto

@@ -19,7 +19,7 @@ from google.protobuf.descriptor_pb2 import (
 from method_rows import read_rows
 
 BEGIN = "<!-- The rest is generated from proto/ and node/services/ by ./do generate. DO NOT EDIT. -->\n"
-FIRST_SERVICES = ["Messenger", "Accounts", "Apps", "Hooks", "Push", "Import", "Cluster"]
+FIRST_SERVICES = ["Messenger", "Accounts", "Apps", "Hooks", "Push", "Calls", "Import", "Cluster"]
 # The comment of a request's field says so if the field decides whether the call may be repeated.
 MAKES_SAFE = "non-empty: a repeat"
 MAKES_UNSAFE = "never repeat"

@@ -309,6 +309,8 @@ export interface Channel {
   metadata?: Record<string, string>;
   sharesReads?: boolean;
   hasEndUsers?: boolean;
+  /** While it has a call. */
+  callVersion?: string;
 }
 
 /** RESTRICTED leaves it to the channel's managers, `posterIds` and its incoming hooks. */
@@ -703,7 +705,7 @@ export interface Methods {
     count: number; nodeId: string; request: string; status: number; detail: string }>; missingNodeIds: Array<string> }];
   GetActivity: [Empty, { weeks: Array<{ startUnixMs: string; messageCount: string }> }];
   SetOrganization: [{ name?: string; logo?: string }, { name: string; logoUrl: string; callUrl: string;
-    patterns: Array<{ prefix: string; url: string }> }];
+    patterns: Array<{ prefix: string; url: string }>; hasCalls?: boolean }];
   SetLinks: [{ callUrl?: string; patterns?: ReadonlyArray<{ prefix?: string; url?: string }> }, { callUrl: string;
     patterns: Array<{ prefix: string; url: string }> }];
   SetRetentionPolicy: [{ publicMaxAgeMs?: string | number; privateMaxAgeMs?: string | number;
@@ -726,7 +728,7 @@ export interface Methods {
     channelIds: Array<string> }; isComplete: boolean; conversationCount: string; keptMessageCount: string;
     keptFileCount: string }];
   GetOrganization: [Empty, { name: string; logoUrl: string; callUrl: string; patterns: Array<{ prefix: string;
-    url: string }> }];
+    url: string }>; hasCalls?: boolean }];
   GetLogo: [Empty, { image: string; contentType: string; logoUrl: string }];
   ListAdminEvents: [{ limit?: number; pageToken?: string; actorId?: string; target?: string },
     { events: Array<{ unixMs: string; actorId: string; method: string; target: string; detail?: string }>;
@@ -945,6 +947,39 @@ export interface Methods {
     fileId?: string }, { channel: Channel; sendTo: string; needsBinding: boolean; tsOffset: number; unixMs: string;
     names: Array<string>; sequence: string }];
   BindChannelName: [{ name?: string; channelId?: string; botId?: string }, Empty];
+  GetCall: [{ channelId?: string }, { call: { callId: string; startedUnixMs: string;
+    participants: Array<{ userId: string; participantId: string; isGuest: boolean; hasCamera: boolean;
+    hasScreen: boolean }>; version: string; sequence: string; starterId: string; ringingIds: Array<string>;
+    ringingMs: number; attendeeIds: Array<string>; endedUnixMs: string; isMissed: boolean } }];
+  ReadCalls: [{ channelId?: string; sequences?: ReadonlyArray<string | number> }, { calls: Array<{ callId: string;
+    startedUnixMs: string; participants: Array<{ userId: string; participantId: string; isGuest: boolean;
+    hasCamera: boolean; hasScreen: boolean }>; version: string; sequence: string; starterId: string;
+    ringingIds: Array<string>; ringingMs: number; attendeeIds: Array<string>; endedUnixMs: string;
+    isMissed: boolean }> }];
+  JoinCall: [{ channelId?: string; userId?: string; requestId?: string; callId?: string }, { call: { callId: string;
+    startedUnixMs: string; participants: Array<{ userId: string; participantId: string; isGuest: boolean;
+    hasCamera: boolean; hasScreen: boolean }>; version: string; sequence: string; starterId: string;
+    ringingIds: Array<string>; ringingMs: number; attendeeIds: Array<string>; endedUnixMs: string; isMissed: boolean };
+    participantId: string; relays: Array<{ urls: Array<string>; username: string; credential: string; nodeId: string;
+    isOnHttpPort: boolean }>; unrungIds: Array<string> }];
+  LeaveCall: [{ channelId?: string; participantId?: string; userId?: string }, Empty];
+  DeclineCall: [{ channelId?: string; callId?: string; userId?: string }, Empty];
+  SetCallMedia: [{ channelId?: string; participantId?: string; userId?: string; hasCamera?: boolean;
+    hasScreen?: boolean }, { call: { callId: string; startedUnixMs: string; participants: Array<{ userId: string;
+    participantId: string; isGuest: boolean; hasCamera: boolean; hasScreen: boolean }>; version: string;
+    sequence: string; starterId: string; ringingIds: Array<string>; ringingMs: number; attendeeIds: Array<string>;
+    endedUnixMs: string; isMissed: boolean } }];
+  SendCallSignal: [{ channelId?: string; participantId?: string; userId?: string; signal?: { participantId?: string;
+    version?: number; data?: string } }, Empty];
+  WaitForCall: [{ channelId?: string; participantId?: string; userId?: string; callVersion?: string | number;
+    seen?: ReadonlyArray<{ participantId?: string; version?: number; data?: string }> }, { call: { callId: string;
+    startedUnixMs: string; participants: Array<{ userId: string; participantId: string; isGuest: boolean;
+    hasCamera: boolean; hasScreen: boolean }>; version: string; sequence: string; starterId: string;
+    ringingIds: Array<string>; ringingMs: number; attendeeIds: Array<string>; endedUnixMs: string; isMissed: boolean };
+    signals: Array<{ participantId: string; version: number; data: string }> }];
+  TestCalls: [Empty, { relays: Array<{ urls: Array<string>; username: string; credential: string; nodeId: string;
+    isOnHttpPort: boolean }>; peerRelays: Array<{ urls: Array<string>; username: string; credential: string;
+    nodeId: string; isOnHttpPort: boolean }>; warnings: Array<string> }];
   Status: [Empty, { nodeId: string; role: string; leaderId: string; term: string; commitIndex: string;
     appliedIndex: string; firstIndex: string; lastIndex: string; snapshotIndex: string; clusterId: string;
     version: string; uptimeSeconds: string; hasQuorum: boolean; members: Array<{ nodeId: string; raftAddr: string;

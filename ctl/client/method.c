@@ -5,6 +5,7 @@
 #include "phalanx/kv.pb-c.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "raftogram/v1/apps.pb-c.h"
+#include "raftogram/v1/calls.pb-c.h"
 #include "raftogram/v1/cluster.pb-c.h"
 #include "raftogram/v1/hooks.pb-c.h"
 #include "raftogram/v1/import.pb-c.h"
@@ -22,6 +23,7 @@ static const ProtobufCServiceDescriptor *const services[] = {
     &raftogram__v1__import__descriptor,
     &raftogram__v1__messenger__descriptor,
     &raftogram__v1__push__descriptor,
+    &raftogram__v1__calls__descriptor,
 };
 
 const ProtobufCMethodDescriptor *method_find(const char *name, char path[METHOD_PATH_BYTES_MAX])

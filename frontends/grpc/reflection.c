@@ -18,6 +18,7 @@ static const char *const served[] = {
     "raftogram.v1.Accounts",
     "raftogram.v1.Hooks",
     "raftogram.v1.Push",
+    "raftogram.v1.Calls",
     "raftogram.v1.Apps",
     "raftogram.v1.Import",
     "raftogram.v1.Cluster",

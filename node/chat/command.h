@@ -72,6 +72,7 @@
 #define COMMAND_SAFE_FORMAT 13      /* of the rules that make the defaults safe */
 #define COMMAND_EVIDENCE_FORMAT 14  /* of complete holds, and of deletions that leave nothing */
 #define COMMAND_END_USERS_FORMAT 14 /* of end users, metadata, read receipts and global hooks */
+#define COMMAND_CALLS_FORMAT 14
 #define COMMAND_ID_BYTES_MAX STORE_ID_BYTES_MAX
 #define COMMAND_NAME_BYTES_MAX STORE_NAME_BYTES_MAX
 #define COMMAND_PAYLOAD_BYTES_MAX \
@@ -170,6 +171,7 @@ enum command_kind {
     COMMAND_END_USER = 68,         /* value (end_users/) */
     COMMAND_METADATA = 69,         /* value (metadata/) */
     COMMAND_GLOBAL_HOOK = 70,      /* value (hooks/) */
+    COMMAND_CALL = 71,             /* value (calls/) */
 };
 
 /* Who a command is from, and when its node last knew that their credential and roles were valid.
@@ -522,8 +524,15 @@ enum command_outcome {
     COMMAND_IS_END_USER,
     COMMAND_END_USER_FILE_QUOTA,
     COMMAND_METADATA_TOO_LARGE,
+    /* CALL only. */
+    COMMAND_CALL_FULL,
+    COMMAND_CALL_ENDED,
+    COMMAND_NOT_IN_CALL,
+    COMMAND_TOO_MANY_CAMERAS,
+    COMMAND_SCREEN_IN_USE,
+    COMMAND_TOO_MANY_CALLS,
 };
-#define COMMAND_OUTCOME_LAST COMMAND_METADATA_TOO_LARGE
+#define COMMAND_OUTCOME_LAST COMMAND_TOO_MANY_CALLS
 
 /* A channel after an UPDATE_CHANNEL or a PURGE_CHANNEL. */
 struct command_channel {

@@ -31,6 +31,7 @@ struct frontend_options {
     const char *acme_thumbprint;    /* of the ACME account's key; NULL: ACME is off */
     const char *irc_bind_addr;      /* "": none */
     const char *irc_network_name;   /* letters, digits, ".", "-" and "_"; at most 63 bytes */
+    const char *relay_bind_addr;    /* NULL or "": the relay of calls is on the HTTP port */
     struct tls *tls;                /* NULL: plain */
     const char *web_root;           /* "": the embedded page */
     const char *token_url;          /* where the page gets its token; "": from its user */
@@ -40,6 +41,7 @@ struct frontend_options {
     bool has_slack;
     bool has_scim;
     bool has_search;
+    bool has_relay;
     bool forbids_offline_copy; /* in the web UI */
     uint32_t http_threads; /* event loops of the HTTP port, at most 64; 0: chosen from the CPUs */
     uint32_t max_payload_bytes;

@@ -4,6 +4,7 @@
 #include "phalanx/kv.pb-c.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "raftogram/v1/apps.pb-c.h"
+#include "raftogram/v1/calls.pb-c.h"
 #include "raftogram/v1/hooks.pb-c.h"
 #include "raftogram/v1/import.pb-c.h"
 #include "raftogram/v1/push.pb-c.h"
@@ -16,10 +17,15 @@ static char method_paths[DISPATCH_METHOD_COUNT][80];
 static pthread_once_t methods_once = PTHREAD_ONCE_INIT;
 
 static const ProtobufCServiceDescriptor *const descriptors[] = {
-    &raftogram__v1__messenger__descriptor, &raftogram__v1__cluster__descriptor,
-    &raftogram__v1__accounts__descriptor,  &raftogram__v1__hooks__descriptor,
-    &raftogram__v1__push__descriptor,      &raftogram__v1__apps__descriptor,
-    &raftogram__v1__import__descriptor,    &phalanx__kv__descriptor,
+    &raftogram__v1__messenger__descriptor,
+    &raftogram__v1__cluster__descriptor,
+    &raftogram__v1__accounts__descriptor,
+    &raftogram__v1__hooks__descriptor,
+    &raftogram__v1__push__descriptor,
+    &raftogram__v1__calls__descriptor,
+    &raftogram__v1__apps__descriptor,
+    &raftogram__v1__import__descriptor,
+    &phalanx__kv__descriptor,
 };
 
 static void add_method(const struct method_row *row)

@@ -42,6 +42,16 @@ struct dispatch_end_user_limits {
     uint64_t file_bytes;
 };
 
+/* The section `calls`. The texts outlive dispatch. */
+struct dispatch_calls_options {
+    bool is_enabled;
+    bool has_relay;                   /* this node's relay is built and in use */
+    const char *relay_advertise_addr; /* NULL or "": the relay is on the node's HTTP port */
+    const char *const *turn_urls;     /* of an outside server, which replaces the relays */
+    size_t turn_url_count;
+    struct bytes turn_secret;
+};
+
 struct dispatch_store_sizes {
     uint64_t bytes;
     uint64_t free_bytes; /* of them: pages that hold nothing, and are used again */
@@ -66,6 +76,7 @@ struct dispatch_options {
     int self;                  /* the number that the node has for itself: raft_member */
     struct dispatch_client_limits per_client;
     struct dispatch_end_user_limits end_users;
+    struct dispatch_calls_options calls;
     const struct proxies *trusted_proxies; /* NULL: none */
     /* For the links of invites. */
     const char *public_url; /* NULL or "": the node's own http_addr */

@@ -23,6 +23,7 @@ static inline const struct health_service *health_find_service(const char *name)
         {"raftogram.v1.Accounts", true},
         {"raftogram.v1.Hooks", true},
         {"raftogram.v1.Push", true},
+        {"raftogram.v1.Calls", true},
         {"raftogram.v1.Apps", true},
         {"raftogram.v1.Import", true},
         {"phalanx.KV", true},

@@ -3,21 +3,21 @@
 // Generated from proto/ by ./do generate. DO NOT EDIT.
 // prettier-ignore
 export const READS = new Set([
-  'Discover', 'FindChannelName', 'FindImported', 'GetActivity', 'GetAssistantThreads', 'GetAvatar', 'GetEmoji',
-  'GetEndUser', 'GetHold', 'GetInteraction', 'GetLoginOptions', 'GetLogo', 'GetMailStatus', 'GetNotifications',
-  'GetOnline', 'GetOrganization', 'GetPresence', 'GetProvisioningStatus', 'GetRetentionPolicy', 'GetThreads',
-  'GetUsers', 'GetViews', 'ListAdminEvents', 'ListApps', 'ListChannelMembers', 'ListChannels', 'ListCommands',
-  'ListConversations', 'ListEmoji', 'ListFileUsage', 'ListGroups', 'ListHandovers', 'ListHolds', 'ListHooks',
-  'ListInbox', 'ListKeys', 'ListPins', 'ListPreferences', 'ListProvisionedGroups', 'ListProvisionedUsers',
+  'Discover', 'FindChannelName', 'FindImported', 'GetActivity', 'GetAssistantThreads', 'GetAvatar', 'GetCall',
+  'GetEmoji', 'GetEndUser', 'GetHold', 'GetInteraction', 'GetLoginOptions', 'GetLogo', 'GetMailStatus',
+  'GetNotifications', 'GetOnline', 'GetOrganization', 'GetPresence', 'GetProvisioningStatus', 'GetRetentionPolicy',
+  'GetThreads', 'GetUsers', 'GetViews', 'ListAdminEvents', 'ListApps', 'ListChannelMembers', 'ListChannels',
+  'ListCommands', 'ListConversations', 'ListEmoji', 'ListFileUsage', 'ListGroups', 'ListHandovers', 'ListHolds',
+  'ListHooks', 'ListInbox', 'ListKeys', 'ListPins', 'ListPreferences', 'ListProvisionedGroups', 'ListProvisionedUsers',
   'ListScheduled', 'ListThreads', 'ListTokens', 'ListTrash', 'ListUnread', 'ListUsers', 'PreviewRetentionPolicy',
-  'Read', 'ReadHistory', 'ReadInteraction', 'ReadRelated', 'ReadReplies', 'ReadStreams', 'ReadThread', 'SearchMessages',
-  'Status', 'SuggestUserId', 'WhoAmI',
+  'Read', 'ReadCalls', 'ReadHistory', 'ReadInteraction', 'ReadRelated', 'ReadReplies', 'ReadStreams', 'ReadThread',
+  'SearchMessages', 'Status', 'SuggestUserId', 'TestCalls', 'WaitForCall', 'WhoAmI',
 ]);
 // prettier-ignore
 export const IDEMPOTENT = new Set([
-  'DiscardUpload', 'FinalizeUpgrade', 'FollowThread', 'GetPushKey', 'ImportChannel', 'ImportMessages', 'ImportUser',
-  'JoinChannel', 'LeaveChannel', 'Login', 'MarkRead', 'OpenDirect', 'RegisterPush', 'SetChannelSettings',
-  'SetPreference', 'UnregisterPush',
+  'DeclineCall', 'DiscardUpload', 'FinalizeUpgrade', 'FollowThread', 'GetPushKey', 'ImportChannel', 'ImportMessages',
+  'ImportUser', 'JoinChannel', 'LeaveCall', 'LeaveChannel', 'Login', 'MarkRead', 'OpenDirect', 'RegisterPush',
+  'SetChannelSettings', 'SetPreference', 'UnregisterPush',
 ]);
 // End of the generated part.
 

@@ -5257,11 +5257,17 @@ func (*GetOrganizationRequest) Descriptor() ([]byte, []int) {
 }
 
 type OrganizationResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	LogoUrl       string                 `protobuf:"bytes,2,opt,name=logo_url,json=logoUrl,proto3" json:"logo_url,omitempty"` // empty without a logo. A path that changes with the image: "/v1/logo/VERSION".
-	CallUrl       string                 `protobuf:"bytes,3,opt,name=call_url,json=callUrl,proto3" json:"call_url,omitempty"` // as set by SetLinks; only from GetOrganization, for a caller who has logged in
-	Patterns      []*LinkPattern         `protobuf:"bytes,4,rep,name=patterns,proto3" json:"patterns,omitempty"`              // the same
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Name     string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	LogoUrl  string                 `protobuf:"bytes,2,opt,name=logo_url,json=logoUrl,proto3" json:"logo_url,omitempty"` // empty without a logo. A path that changes with the image: "/v1/logo/VERSION".
+	CallUrl  string                 `protobuf:"bytes,3,opt,name=call_url,json=callUrl,proto3" json:"call_url,omitempty"` // as set by SetLinks; only from GetOrganization, for a caller who has logged in
+	Patterns []*LinkPattern         `protobuf:"bytes,4,rep,name=patterns,proto3" json:"patterns,omitempty"`              // the same
+	// The same: set if calls.enabled is on, and the upgrade is finalized. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Calls:
+	//
+	//	*OrganizationResponse_HasCalls
+	Calls         isOrganizationResponse_Calls `protobuf_oneof:"calls"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5324,6 +5330,32 @@ func (x *OrganizationResponse) GetPatterns() []*LinkPattern {
 	return nil
 }
 
+func (x *OrganizationResponse) GetCalls() isOrganizationResponse_Calls {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+func (x *OrganizationResponse) GetHasCalls() bool {
+	if x != nil {
+		if x, ok := x.Calls.(*OrganizationResponse_HasCalls); ok {
+			return x.HasCalls
+		}
+	}
+	return false
+}
+
+type isOrganizationResponse_Calls interface {
+	isOrganizationResponse_Calls()
+}
+
+type OrganizationResponse_HasCalls struct {
+	HasCalls bool `protobuf:"varint,5,opt,name=has_calls,json=hasCalls,proto3,oneof"`
+}
+
+func (*OrganizationResponse_HasCalls) isOrganizationResponse_Calls() {}
+
 // The web UI shows a word that is the prefix followed by digits, such as PAY-412, as a link.
 type LinkPattern struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5379,7 +5411,7 @@ func (x *LinkPattern) GetUrl() string {
 
 type SetLinksRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	CallUrl       string                 `protobuf:"bytes,1,opt,name=call_url,json=callUrl,proto3" json:"call_url,omitempty"` // as a pattern's url, where {id} stands for a random name of a room; empty: no calls
+	CallUrl       string                 `protobuf:"bytes,1,opt,name=call_url,json=callUrl,proto3" json:"call_url,omitempty"` // as a pattern's url, where {id} stands for a random name of a room; empty: no outside meetings
 	Patterns      []*LinkPattern         `protobuf:"bytes,2,rep,name=patterns,proto3" json:"patterns,omitempty"`              // at most 50, with different prefixes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -8236,12 +8268,14 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x16SetOrganizationRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04logo\x18\x02 \x01(\fR\x04logo\"\x18\n" +
-	"\x16GetOrganizationRequest\"\x97\x01\n" +
+	"\x16GetOrganizationRequest\"\xbf\x01\n" +
 	"\x14OrganizationResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\blogo_url\x18\x02 \x01(\tR\alogoUrl\x12\x19\n" +
 	"\bcall_url\x18\x03 \x01(\tR\acallUrl\x125\n" +
-	"\bpatterns\x18\x04 \x03(\v2\x19.raftogram.v1.LinkPatternR\bpatterns\"7\n" +
+	"\bpatterns\x18\x04 \x03(\v2\x19.raftogram.v1.LinkPatternR\bpatterns\x12\x1d\n" +
+	"\thas_calls\x18\x05 \x01(\bH\x00R\bhasCallsB\a\n" +
+	"\x05calls\"7\n" +
 	"\vLinkPattern\x12\x16\n" +
 	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\"c\n" +
@@ -8835,6 +8869,9 @@ func file_raftogram_v1_accounts_proto_init() {
 	}
 	file_raftogram_v1_accounts_proto_msgTypes[38].OneofWrappers = []any{
 		(*GetLoginOptionsResponse_LimitsPasswords)(nil),
+	}
+	file_raftogram_v1_accounts_proto_msgTypes[83].OneofWrappers = []any{
+		(*OrganizationResponse_HasCalls)(nil),
 	}
 	file_raftogram_v1_accounts_proto_msgTypes[104].OneofWrappers = []any{
 		(*AdminEvent_Detail)(nil),

@@ -4113,7 +4113,13 @@ type Channel struct {
 	// Types that are valid to be assigned to EndUsers:
 	//
 	//	*Channel_HasEndUsers
-	EndUsers      isChannel_EndUsers `protobuf_oneof:"end_users"`
+	EndUsers isChannel_EndUsers `protobuf_oneof:"end_users"`
+	// While it has a call, that call's version: see GetCall. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Call:
+	//
+	//	*Channel_CallVersion
+	Call          isChannel_Call `protobuf_oneof:"call"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4379,6 +4385,22 @@ func (x *Channel) GetHasEndUsers() bool {
 	return false
 }
 
+func (x *Channel) GetCall() isChannel_Call {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *Channel) GetCallVersion() uint64 {
+	if x != nil {
+		if x, ok := x.Call.(*Channel_CallVersion); ok {
+			return x.CallVersion
+		}
+	}
+	return 0
+}
+
 type isChannel_Activity interface {
 	isChannel_Activity()
 }
@@ -4448,6 +4470,16 @@ type Channel_HasEndUsers struct {
 }
 
 func (*Channel_HasEndUsers) isChannel_EndUsers() {}
+
+type isChannel_Call interface {
+	isChannel_Call()
+}
+
+type Channel_CallVersion struct {
+	CallVersion uint64 `protobuf:"varint,25,opt,name=call_version,json=callVersion,proto3,oneof"`
+}
+
+func (*Channel_CallVersion) isChannel_Call() {}
 
 // Who may do what in a channel. Reactions, and editing or deleting one's own messages, are always open.
 type ChannelPolicy struct {
@@ -10386,7 +10418,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x06DIRECT\x10\x02\"d\n" +
 	"\x14ListChannelsResponse\x121\n" +
 	"\bchannels\x18\x01 \x03(\v2\x15.raftogram.v1.ChannelR\bchannels\x12\x19\n" +
-	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\xec\a\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\x99\b\n" +
 	"\aChannel\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
@@ -10421,7 +10453,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\vpermissions\x18\x15 \x03(\tR\vpermissions\x12?\n" +
 	"\bmetadata\x18\x16 \x03(\v2#.raftogram.v1.Channel.MetadataEntryR\bmetadata\x12#\n" +
 	"\fshares_reads\x18\x17 \x01(\bH\x05R\vsharesReads\x12$\n" +
-	"\rhas_end_users\x18\x18 \x01(\bH\x06R\vhasEndUsers\x1a;\n" +
+	"\rhas_end_users\x18\x18 \x01(\bH\x06R\vhasEndUsers\x12#\n" +
+	"\fcall_version\x18\x19 \x01(\x04H\aR\vcallVersion\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
@@ -10433,7 +10466,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x06formerB\n" +
 	"\n" +
 	"\breceiptsB\v\n" +
-	"\tend_users\"\xdd\x02\n" +
+	"\tend_usersB\x06\n" +
+	"\x04call\"\xdd\x02\n" +
 	"\rChannelPolicy\x12:\n" +
 	"\aposting\x18\x01 \x01(\x0e2 .raftogram.v1.ChannelPolicy.RuleR\aposting\x12<\n" +
 	"\breplying\x18\x02 \x01(\x0e2 .raftogram.v1.ChannelPolicy.RuleR\breplying\x12Q\n" +
@@ -11389,6 +11423,7 @@ func file_raftogram_v1_messaging_proto_init() {
 		(*Channel_FormerId)(nil),
 		(*Channel_SharesReads)(nil),
 		(*Channel_HasEndUsers)(nil),
+		(*Channel_CallVersion)(nil),
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[64].OneofWrappers = []any{
 		(*ChannelMember_ReadSequence)(nil),

@@ -41,7 +41,7 @@ test('a customer talks with an agent through a killed leader, is banned, and is 
   const extra = yaml.slice(yaml.indexOf('\nhttp:')).replace(':3000', `:${port}`).replaceAll(' ./', ` ${cwd}/`);
   const claims = ['-key', 'shop.key', '-kid', 'shop', '-roles', 'admin'];
   const operator = await run([join(BUILD, 'raftogramctl'), 'token', 'new', 'operator', ...claims], { cwd });
-  const cluster = await Cluster.start({ dir: cwd, extra, metadata: bearer(operator.stdout.trim()) });
+  const cluster = await Cluster.start({ dir: cwd, extra, metadata: bearer(operator.trim()) });
   t.after(() => cluster.destroy());
   const leader = await cluster.leader();
   const [follower] = cluster.followersOf(leader);

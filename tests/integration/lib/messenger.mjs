@@ -9,7 +9,7 @@ import { ROOT } from './paths.mjs';
 const protoDir = join(ROOT, 'proto');
 const root = new protobuf.Root();
 root.resolvePath = (origin, target) => (target.startsWith('google/protobuf') ? join('/usr/include', target) : join(protoDir, target));
-root.loadSync([...['messaging', 'cluster', 'accounts', 'hooks', 'push', 'import', 'apps'].map((name) => `raftogram/v1/${name}.proto`),
+root.loadSync([...['messaging', 'cluster', 'accounts', 'hooks', 'push', 'import', 'apps', 'calls'].map((name) => `raftogram/v1/${name}.proto`),
   'phalanx/kv.proto', 'grpc/health/v1/health.proto', 'google/rpc/status.proto', 'google/rpc/error_details.proto']).resolveAll();
 
 // As @grpc/proto-loader does, but without the descriptors, which no caller reads and each test file would pay for.
@@ -27,7 +27,7 @@ function stubOf(name) {
   return grpc.makeGenericClientConstructor(Object.fromEntries(methods), name);
 }
 const STUBS = ['raftogram.v1.Messenger', 'raftogram.v1.Cluster', 'phalanx.KV', 'grpc.health.v1.Health', 'raftogram.v1.Accounts',
-  'raftogram.v1.Hooks', 'raftogram.v1.Push', 'raftogram.v1.Import', 'raftogram.v1.Apps'].map(stubOf);
+  'raftogram.v1.Hooks', 'raftogram.v1.Push', 'raftogram.v1.Import', 'raftogram.v1.Apps', 'raftogram.v1.Calls'].map(stubOf);
 export { grpc };
 
 // The retention of a channel that keeps all.

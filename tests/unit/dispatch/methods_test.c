@@ -3,6 +3,7 @@
 
 #include "raftogram/v1/accounts.pb-c.h"
 #include "raftogram/v1/apps.pb-c.h"
+#include "raftogram/v1/calls.pb-c.h"
 #include "raftogram/v1/hooks.pb-c.h"
 #include "raftogram/v1/import.pb-c.h"
 #include "raftogram/v1/push.pb-c.h"
@@ -10,10 +11,15 @@
 static void test_every_method_of_our_services_is_in_the_table(void **state)
 {
     const ProtobufCServiceDescriptor *services[] = {
-        &raftogram__v1__messenger__descriptor, &raftogram__v1__cluster__descriptor,
-        &raftogram__v1__accounts__descriptor,  &raftogram__v1__hooks__descriptor,
-        &raftogram__v1__push__descriptor,      &raftogram__v1__apps__descriptor,
-        &raftogram__v1__import__descriptor,    &phalanx__kv__descriptor,
+        &raftogram__v1__messenger__descriptor,
+        &raftogram__v1__cluster__descriptor,
+        &raftogram__v1__accounts__descriptor,
+        &raftogram__v1__hooks__descriptor,
+        &raftogram__v1__push__descriptor,
+        &raftogram__v1__calls__descriptor,
+        &raftogram__v1__apps__descriptor,
+        &raftogram__v1__import__descriptor,
+        &phalanx__kv__descriptor,
     };
     size_t count = 0;
     for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++) {

@@ -2399,11 +2399,13 @@ class OrganizationResponse(_message.Message):
     LOGO_URL_FIELD_NUMBER: _builtins.int
     CALL_URL_FIELD_NUMBER: _builtins.int
     PATTERNS_FIELD_NUMBER: _builtins.int
+    HAS_CALLS_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     logo_url: _builtins.str
     """empty without a logo. A path that changes with the image: "/v1/logo/VERSION"."""
     call_url: _builtins.str
     """as set by SetLinks; only from GetOrganization, for a caller who has logged in"""
+    has_calls: _builtins.bool
     @_builtins.property
     def patterns(self) -> _containers.RepeatedCompositeFieldContainer[Global___LinkPattern]:
         """the same"""
@@ -2415,12 +2417,15 @@ class OrganizationResponse(_message.Message):
         logo_url: _builtins.str = ...,
         call_url: _builtins.str = ...,
         patterns: _abc.Iterable[Global___LinkPattern] | None = ...,
+        has_calls: _builtins.bool = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["calls", b"calls", "has_calls", b"has_calls"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["call_url", b"call_url", "logo_url", b"logo_url", "name", b"name", "patterns", b"patterns"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["call_url", b"call_url", "calls", b"calls", "has_calls", b"has_calls", "logo_url", b"logo_url", "name", b"name", "patterns", b"patterns"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType_calls: _TypeAlias = _typing.Literal["has_calls"]  # noqa: Y015
+    _WhichOneofArgType_calls: _TypeAlias = _typing.Literal["calls", b"calls"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_calls) -> _WhichOneofReturnType_calls | None: ...
 
 Global___OrganizationResponse: _TypeAlias = OrganizationResponse  # noqa: Y015
 
@@ -2457,7 +2462,7 @@ class SetLinksRequest(_message.Message):
     CALL_URL_FIELD_NUMBER: _builtins.int
     PATTERNS_FIELD_NUMBER: _builtins.int
     call_url: _builtins.str
-    """as a pattern's url, where {id} stands for a random name of a room; empty: no calls"""
+    """as a pattern's url, where {id} stands for a random name of a room; empty: no outside meetings"""
     @_builtins.property
     def patterns(self) -> _containers.RepeatedCompositeFieldContainer[Global___LinkPattern]:
         """at most 50, with different prefixes"""

@@ -1767,6 +1767,7 @@ class Channel(_message.Message):
     METADATA_FIELD_NUMBER: _builtins.int
     SHARES_READS_FIELD_NUMBER: _builtins.int
     HAS_END_USERS_FIELD_NUMBER: _builtins.int
+    CALL_VERSION_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     name: _builtins.str
     last_sequence: _builtins.int
@@ -1793,6 +1794,7 @@ class Channel(_message.Message):
     former_id: _builtins.str
     shares_reads: _builtins.bool
     has_end_users: _builtins.bool
+    call_version: _builtins.int
     @_builtins.property
     def retention(self) -> Global___Retention: ...
     @_builtins.property
@@ -1839,13 +1841,16 @@ class Channel(_message.Message):
         metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
         shares_reads: _builtins.bool = ...,
         has_end_users: _builtins.bool = ...,
+        call_version: _builtins.int = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "end_users", b"end_users", "former", b"former", "former_id", b"former_id", "guests", b"guests", "has_end_users", b"has_end_users", "has_guests", b"has_guests", "is_manager", b"is_manager", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "policy", b"policy", "receipts", b"receipts", "retention", b"retention", "rules", b"rules", "shares_reads", b"shares_reads"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "call", b"call", "call_version", b"call_version", "end_users", b"end_users", "former", b"former", "former_id", b"former_id", "guests", b"guests", "has_end_users", b"has_end_users", "has_guests", b"has_guests", "is_manager", b"is_manager", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "policy", b"policy", "receipts", b"receipts", "retention", b"retention", "rules", b"rules", "shares_reads", b"shares_reads"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "channel_id", b"channel_id", "creator_id", b"creator_id", "end_users", b"end_users", "first_sequence", b"first_sequence", "former", b"former", "former_id", b"former_id", "guests", b"guests", "has_end_users", b"has_end_users", "has_guests", b"has_guests", "is_archived", b"is_archived", "is_default", b"is_default", "is_direct", b"is_direct", "is_manager", b"is_manager", "is_private", b"is_private", "joined_count", b"joined_count", "last_sequence", b"last_sequence", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "member_count", b"member_count", "member_ids", b"member_ids", "metadata", b"metadata", "name", b"name", "permissions", b"permissions", "policy", b"policy", "receipts", b"receipts", "retention", b"retention", "rules", b"rules", "shares_reads", b"shares_reads", "stored_bytes", b"stored_bytes", "topic", b"topic"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "call", b"call", "call_version", b"call_version", "channel_id", b"channel_id", "creator_id", b"creator_id", "end_users", b"end_users", "first_sequence", b"first_sequence", "former", b"former", "former_id", b"former_id", "guests", b"guests", "has_end_users", b"has_end_users", "has_guests", b"has_guests", "is_archived", b"is_archived", "is_default", b"is_default", "is_direct", b"is_direct", "is_manager", b"is_manager", "is_private", b"is_private", "joined_count", b"joined_count", "last_sequence", b"last_sequence", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "member_count", b"member_count", "member_ids", b"member_ids", "metadata", b"metadata", "name", b"name", "permissions", b"permissions", "policy", b"policy", "receipts", b"receipts", "retention", b"retention", "rules", b"rules", "shares_reads", b"shares_reads", "stored_bytes", b"stored_bytes", "topic", b"topic"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_activity: _TypeAlias = _typing.Literal["last_unix_ms"]  # noqa: Y015
     _WhichOneofArgType_activity: _TypeAlias = _typing.Literal["activity", b"activity"]  # noqa: Y015
+    _WhichOneofReturnType_call: _TypeAlias = _typing.Literal["call_version"]  # noqa: Y015
+    _WhichOneofArgType_call: _TypeAlias = _typing.Literal["call", b"call"]  # noqa: Y015
     _WhichOneofReturnType_end_users: _TypeAlias = _typing.Literal["has_end_users"]  # noqa: Y015
     _WhichOneofArgType_end_users: _TypeAlias = _typing.Literal["end_users", b"end_users"]  # noqa: Y015
     _WhichOneofReturnType_former: _TypeAlias = _typing.Literal["former_id"]  # noqa: Y015
@@ -1860,6 +1865,8 @@ class Channel(_message.Message):
     _WhichOneofArgType_rules: _TypeAlias = _typing.Literal["rules", b"rules"]  # noqa: Y015
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_activity) -> _WhichOneofReturnType_activity | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_call) -> _WhichOneofReturnType_call | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_end_users) -> _WhichOneofReturnType_end_users | None: ...
     @_typing.overload
