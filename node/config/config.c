@@ -410,6 +410,7 @@ static const struct config_key root_keys[] = {
     SECTION_AT("webhooks", offsetof(struct config, webhooks), webhooks_section, false),
     SECTION_AT("push", offsetof(struct config, push), config_push_section, false),
     SECTION_AT("mail", offsetof(struct config, mail), config_mail_section, false),
+    SECTION_AT("calls", offsetof(struct config, calls), config_calls_section, false),
     SECTION_AT("grpc", 0, grpc_section, false),
     SECTION_AT("http", 0, http_section, false),
     SECTION_AT("websocket", offsetof(struct config, websocket), websocket_section, false),
@@ -465,6 +466,7 @@ static void set_defaults(struct config *config)
     config->webhooks.burst = 1000;
     config_set_push_defaults(&config->push);
     config_set_mail_defaults(&config->mail);
+    config->calls.is_enabled = true;
     config->grpc_reflection = true;
     config->http_allows_offline_copy = true;
     config->http_max_header_bytes = 32 * KIB;
@@ -900,6 +902,9 @@ static int check_config(struct config_reader *reader, struct config *config)
     }
     if (rc == 0) {
         rc = config_check_mail(reader, config);
+    }
+    if (rc == 0) {
+        rc = config_check_calls(reader, &config->calls);
     }
     if (rc == 0) {
         rc = parse_proxies(reader, config);

@@ -204,6 +204,23 @@ struct config_irc {
     char network_name[CONFIG_NETWORK_NAME_BYTES_MAX + 1];
 };
 
+#define CONFIG_TURN_URLS_MAX 8
+#define CONFIG_TURN_URL_BYTES_MAX 300
+
+struct config_turn {
+    char urls[CONFIG_TURN_URLS_MAX][CONFIG_TURN_URL_BYTES_MAX + 1];
+    size_t url_count; /* 0: the nodes are the relays */
+    char secret_file[CONFIG_PATH_BYTES_MAX + 1];
+};
+
+struct config_calls {
+    bool is_enabled;
+    /* Both are "" if the node's relay is not used. */
+    char relay_bind_addr[ADDRESS_BYTES_MAX + 1];      /* "": the HTTP port */
+    char relay_advertise_addr[ADDRESS_BYTES_MAX + 1]; /* "": the node's http_addr */
+    struct config_turn turn;
+};
+
 #define CONFIG_EAB_KEY_ID_BYTES_MAX 255
 
 struct config_acme {
@@ -280,6 +297,7 @@ struct config {
     struct proxies trusted_proxies; /* the same, parsed; has their number */
     struct config_websocket websocket;
     struct config_irc irc;
+    struct config_calls calls;
     struct config_tls tls;
     struct config_peer_tls peer_tls;
     struct auth_settings auth;

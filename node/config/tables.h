@@ -166,6 +166,13 @@ void config_set_mail_defaults(struct config_mail *mail);
 /* Errors: ERR_INVALID, with the error written. */
 int config_check_mail(struct config_reader *reader, struct config *config);
 
+/* ---- calls.c ---- */
+
+extern const struct config_section config_calls_section;
+
+/* Errors: ERR_INVALID, with the error written. */
+int config_check_calls(struct config_reader *reader, struct config_calls *calls);
+
 /* ---- public_url.c ---- */
 
 /* Returns what is wrong with the host[:port] of a URL, or NULL. */

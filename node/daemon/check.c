@@ -259,6 +259,11 @@ static int check_start_files(const struct config *config, char *error, size_t er
     if (rc == 0) {
         rc = check_secrets(&config->files.s3, error, error_size);
     }
+    if (rc == 0) {
+        struct daemon_calls calls;
+        rc = daemon_read_calls(config, &calls, error, error_size);
+        explicit_bzero(&calls, sizeof(calls));
+    }
     if (rc == 0 && config->backups.key_file[0] != '\0') {
         rc = check_backup_key(config->backups.key_file, error, error_size);
     }

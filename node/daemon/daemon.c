@@ -290,6 +290,7 @@ static int create_dispatch(struct daemon *daemon)
         .provider = daemon->provider,
         .search = daemon->search,
         .self = (int)config->cluster.self,
+        .calls = daemon->calls.options,
         .trusted_proxies = &config->trusted_proxies,
         .public_url = config->http_public_url,
         .has_tls = config->tls.cert_file[0] != '\0',
@@ -394,6 +395,7 @@ static int start_frontends(struct daemon *daemon, char *error, size_t error_size
         .acme_thumbprint = daemon->acme != NULL ? acme_thumbprint(daemon->acme) : NULL,
         .irc_bind_addr = config->irc.bind_addr,
         .irc_network_name = config->irc.network_name,
+        .relay_bind_addr = config->calls.relay_bind_addr,
         .tls = daemon->tls,
         .web_root = config->http_web_root,
         .token_url = config->http_token_url,
@@ -404,6 +406,7 @@ static int start_frontends(struct daemon *daemon, char *error, size_t error_size
         .has_slack = config->slack_enabled,
         .has_scim = config->scim_enabled,
         .has_search = config->search.is_enabled,
+        .has_relay = daemon->calls.options.has_relay,
         .http_threads = (uint32_t)config->http_threads,
         .max_payload_bytes = (uint32_t)config->limits.max_payload_bytes,
         .max_frame_bytes = (uint32_t)config->limits.max_frame_bytes,
@@ -508,6 +511,10 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
         atomic_store(&daemon->memory.has_subjects, auth_is_on(daemon->auth));
         start_watch_step("the credentials and CAs of files.s3");
         rc = daemon_create_s3(&config->files.s3, false, &daemon->s3, error, error_size);
+    }
+    if (rc == 0) {
+        start_watch_step("calls.turn.secret_file");
+        rc = daemon_read_calls(config, &daemon->calls, error, error_size);
     }
     if (rc == 0) {
         start_watch_step("the log and the store in cluster.data_dir");

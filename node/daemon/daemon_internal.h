@@ -64,6 +64,14 @@ struct daemon_log {
     bool is_stopping;
 };
 
+#define DAEMON_TURN_SECRET_BYTES_MAX 1024
+
+struct daemon_calls {
+    struct dispatch_calls_options options; /* points to the other fields */
+    const char *turn_urls[CONFIG_TURN_URLS_MAX];
+    uint8_t secret[DAEMON_TURN_SECRET_BYTES_MAX];
+};
+
 /* The allowed pages and hosts of a configuration. */
 struct daemon_allowed {
     const char *origins[2 * CONFIG_ORIGINS_MAX];
@@ -134,6 +142,7 @@ struct daemon {
     struct audit *audit;   /* NULL: no audit file */
     struct search *search; /* NULL: search is off */
     struct s3 *s3;         /* NULL: files.s3 is off */
+    struct daemon_calls calls;
     struct dispatch *dispatch;
     struct budget memory;       /* limits.memory */
     struct tls *tls;            /* clients'; NULL: plain */
@@ -241,6 +250,12 @@ uint64_t daemon_consider_compaction(struct daemon *daemon, uint64_t now_ns);
 
 /* Main thread, while opening, before anything is applied. Errors: ERR_NOMEM, ERR_IO. */
 int daemon_open_search(struct daemon *daemon, char *error, size_t error_size);
+
+/* calls.c */
+
+/* Reads calls.turn.secret_file. `out` must not move, and `config` must outlive it. */
+int daemon_read_calls(const struct config *config, struct daemon_calls *out, char *error,
+                      size_t error_size);
 
 /* certificate.c */
 
