@@ -77,7 +77,8 @@ ONLY_HEADERS = {
                       "node/chat/holds/hold.h", "node/chat/holds/hold_queries.h", "node/chat/holds/participation.h",
                       "node/chat/chat.h", "node/chat/accounts/account.h", "node/chat/streams/stream.h",
                       "node/chat/hooks/hook.h", "node/chat/attention/attention.h", "node/chat/messages/records.h",
-                      "node/chat/records/checker.h", "node/chat/records/record_types.h"},
+                      "node/chat/records/checker.h", "node/chat/records/record_types.h",
+                      "node/chat/metadata/metadata.h", "node/chat/metadata/metadata_map.h"},
     ("ctl", "store"): {"node/store/row.h", "node/store/message_extras.h"},
     ("peer", "raft"): {"node/raft/raft.h"},
     ("frontend_grpc", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",
@@ -133,6 +134,7 @@ MAY_NAME_STATED = {
     "node/chat/policy/policy.h": "the codec",
     "node/auth/settings.h": "the configuration",
     "node/services/end_users/end_users.h": "a permission over accounts, which opens no channel",
+    "node/services/hooks/hook_access.h": "the permission to create a hook that has no channel",
     "node/config/security.c": "the configuration",
     "node/dispatch/access/grants.c": "shows the roles, and offers methods without a channel",
     "node/dispatch/access/access.c": "a list has no channel in which to ask about naming others",
@@ -145,6 +147,7 @@ FINDS_PRIVATE = re.compile(r"\bchat_find_(kept_)?private\b")
 MAY_FIND_PRIVATE = {
     "node/services/messages/publish.c": "only chooses how many frames are in flight",
     "node/services/people/handlers_handovers.c": "counts a leaver's channels, and shows only what the caller may list",
+    "node/services/presence/receipts.c": "one scan serves all watchers, and each is checked when it takes the marks",
 }
 
 # Headers for the program only: it alone chooses the kind of store.

@@ -14,7 +14,7 @@ void adding_prepare(struct work *work);
 /* Refuses the call if this rule forbids it in a channel that the caller is a member of. Apply
  * decides everything else. False: the call has been ended. */
 [[nodiscard]] bool adding_check(struct work *work, struct bytes channel_id);
-/* The leader's check of a COMMAND_ADD_MEMBERS. */
+/* The leader's check of a forwarded AddChannelMembers. */
 enum node_outcome adding_check_forwarded(const struct leader_check *leader,
                                          const struct command *command);
 

@@ -71,6 +71,11 @@ bool channel_access_manages_private(const struct work *work)
     return work_is_granted(work, AUTH_PRIVATE_MANAGE);
 }
 
+bool channel_access_is_above_allowances(const struct work *work)
+{
+    return channel_access_manages_private(work) || work_is_granted(work, AUTH_PRIVATE_ACCESS);
+}
+
 /* ---- one channel ---- */
 
 static bool reads_all_private(const struct access_view *view)

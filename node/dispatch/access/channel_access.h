@@ -29,6 +29,8 @@ bool channel_access_allows_creator(const struct work *work, struct bytes id,
                                    enum channel_action action);
 /* As grants_manage_private(). */
 bool channel_access_manages_private(const struct work *work);
+/* True for conversations: [manage] or [access], either of which lifts the daily allowances. */
+bool channel_access_is_above_allowances(const struct work *work);
 
 /* ---- reads; they may wait for the store ---- */
 

@@ -237,7 +237,7 @@ static bool is_outcome_unknown(const struct work *work)
 bool allowance_applies(const struct work *work)
 {
     return work->call->caller.principal != NULL && !work_is_granted(work, AUTH_USERS) &&
-           !channel_access_manages_private(work) && !work_is_granted(work, AUTH_PRIVATE_ACCESS);
+           !channel_access_is_above_allowances(work);
 }
 
 /* A press of a button counts as a message, because it wakes a bot. */

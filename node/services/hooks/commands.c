@@ -69,7 +69,7 @@ static enum node_outcome check_global(const struct leader_check *leader,
         is_allowed = leader_check_has_rights(leader, AUTH_USERS) ||
                      leader_check_is_caller(leader, change.former_creator);
     } else if (change.operation == GLOBAL_HOOK_CREATE || change.operation == GLOBAL_HOOK_ADOPT) {
-        is_allowed = leader_check_has_rights(leader, AUTH_PRIVATE_ACCESS) &&
+        is_allowed = leader_check_has_rights(leader, GLOBAL_HOOK_RIGHT) &&
                      RECORD_DECODE(hook_record, change.hook, &hook) == 0 &&
                      leader_check_is_caller(leader, hook.creator);
     }

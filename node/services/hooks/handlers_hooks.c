@@ -29,12 +29,6 @@ static bool is_admin(struct work *work)
     return access_is_granted(work->dispatch, &work->call->caller, AUTH_USERS, (struct bytes){0});
 }
 
-static bool has_access(struct work *work)
-{
-    return access_is_granted(work->dispatch, &work->call->caller, AUTH_PRIVATE_ACCESS,
-                             (struct bytes){});
-}
-
 static bool is_creator(const struct work *work, const struct hook *hook)
 {
     const struct principal *caller = work->call->caller.principal;
@@ -267,7 +261,7 @@ static bool outgoing_prepare(struct work *work)
     } else if (work->call->caller.principal == NULL) {
         fault = "all_conversations needs logins, and auth.mode is off";
     }
-    work->further_right = request->all_conversations ? AUTH_PRIVATE_ACCESS : 0;
+    work->further_right = request->all_conversations ? GLOBAL_HOOK_RIGHT : 0;
     return prepare_creation(work, fault, request->name, outgoing_start);
 }
 
@@ -424,7 +418,7 @@ static void adopt_submit(struct work *work)
     struct principal *creator = NULL;
     int rc = find_named(work, request->hook_id, id, &memory, &hook);
     const bool is_global = rc == 0 && hook_is_global(&hook);
-    if (is_global && !has_access(work)) {
+    if (is_global && !work_is_granted(work, GLOBAL_HOOK_RIGHT)) {
         if (!hook_call_look_again(work, ERR_ACCESS)) {
             forbid(work, request->hook_id,
                    "adopting a hook for all conversations needs conversations: [access]");

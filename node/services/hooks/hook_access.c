@@ -26,7 +26,7 @@ static int check_global(struct dispatch *dispatch, const struct hook *hook,
 {
     struct dispatch_caller caller = {};
     const int rc = find_creator(dispatch, hook, &caller.principal);
-    if (rc == 0 && access_is_granted(dispatch, &caller, AUTH_PRIVATE_ACCESS, (struct bytes){})) {
+    if (rc == 0 && channel_access_allows_all_private(dispatch, &caller, CHANNEL_READ)) {
         *creator = caller.principal;
         return 0;
     }

@@ -6,6 +6,9 @@
 #include "chat/hooks/hook_queries.h"
 #include "dispatch/access/channel_access.h"
 
+/* What creating or adopting a global hook needs. hook_check() decides about each delivery. */
+#define GLOBAL_HOOK_RIGHT AUTH_PRIVATE_ACCESS
+
 /* Returns the action that the creator of a hook of this kind must be allowed in its channel. */
 static inline enum channel_action hook_action_of(uint64_t kind)
 {

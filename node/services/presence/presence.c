@@ -247,14 +247,20 @@ static int enter_private(struct dispatch_presence *presence, const struct dispat
     uint8_t shown[ACCOUNT_KEY_BYTES];
     struct channel_info channel;
     account_subject_key(*user_id, shown);
-    int rc = chat_find_private(dispatch->chat, id, shown, &channel);
-    if (caller->principal != NULL && (rc != 0 || !channel.is_member)) {
+    int rc = channel_access_find_own(dispatch->chat, id, shown, &channel);
+    if (caller->principal != NULL && rc != 0) {
         *user_id = bytes_of_text("");
+    }
+    if (rc == ERR_NOT_FOUND) {
+        struct private_id memory;
+        rc = channel_access_find(dispatch, caller, conversation_mark_id(id, &memory), CHANNEL_READ,
+                                 &channel);
     }
     if (rc == 0 && presence->events.reads != NULL) {
         rc = receipts_watch(presences->receipts, &channel, &presence->receipts);
     }
-    return rc == ERR_NOT_FOUND ? 0 : rc; /* the subscription ends with its own error */
+    /* Without access, the subscription ends with its own error. */
+    return rc == ERR_NOT_FOUND || rc == ERR_ACCESS ? 0 : rc;
 }
 
 int dispatch_presence_open(struct dispatch *dispatch, const struct dispatch_caller *caller,
