@@ -8,6 +8,7 @@ import { AdminControls } from './admin/admin_controls.js';
 import { Apps } from './apps/apps.js';
 import { Attention } from './attention/attention.js';
 import { forgetHiddenFiles, startAttachments } from './files/attachments.js';
+import { enterCall, startCalls } from './calls/entry.js';
 import { Channels } from './channels/channels.js';
 import { ClusterHealth } from './cluster/cluster_health.js';
 import { ClusterPanel } from './cluster/cluster_panel.js';
@@ -200,7 +201,8 @@ const details = new Details({
 });
 const search = new SearchControls({ client, channels, timeline, person, ask: openSearchBox });
 /** @type {CommandRunner} */
-const commands = new CommandRunner({ client, login, channels, details, search, bots: apps.commands, withScheduler, send: sendTyped, goTo, onProfileChange: () => people.renamed() },
+const commands = new CommandRunner({ client, login, channels, details, search, bots: apps.commands, withScheduler, send: sendTyped, goTo, onProfileChange: () => people.renamed(),
+  enterCall: (channelId) => enterCall(parts, channelId) },
   (channelId) => openProvisional(parts, channelId));
 const composer = new Composer({
   client,
@@ -476,6 +478,7 @@ for (const start of [startNavigation, startOpenChannel, startTitle, startCluster
 afterChange(() => tab.connection.shown, () => outboxView.render());
 timeline.addEventListener('messages', ({ detail }) => { if (detail.some(({ isImported }) => isImported)) channels.suspectImport(); });
 timeline.addEventListener('change', () => outbox.dropShown());
+startCalls(parts);
 startCustomers(parts);
 startDrafts(parts);
 startMarks(parts);

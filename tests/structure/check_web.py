@@ -30,6 +30,7 @@ LAYERS = [
     {"compose", "export", "search", "share", "streams"},
     {"accounts"},
     {"apps", "assistants", "channels", "provisioning"},
+    {"calls"},
     {"admin", "attention", "unread", "views"},
     {"drafts", "end_users", "forward"},
     {"scheduled"},

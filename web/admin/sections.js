@@ -20,6 +20,7 @@ import { peopleTab } from './people_tab.js';
 import { provisioningTab } from '../provisioning/provisioning_tab.js';
 import { retentionTab } from '../retention/retention_tab.js';
 import { serversTab } from './servers_tab.js';
+import { testCallsTab } from '../calls/check.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { t } from '../languages/translate.js';
 
@@ -149,6 +150,7 @@ export const SECTIONS = [
     { id: 'events', label: t('Events'), render: eventsTab },
     { id: 'organization', label: t('Organization'), render: organizationTab },
     { id: 'mail', label: t('Mail|noun'), isOn: () => mail.isOn, render: mailTab },
+    { id: 'calls', label: t('Test calls'), render: testCallsTab },
     { id: 'servers', label: t('Servers'), needs: 'status', render: serversTab },
   ],
 ];

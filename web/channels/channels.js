@@ -47,8 +47,8 @@ const isPublic = ({ isPrivate }) => !isPrivate;
 // both. Only archiving shows at once, since it takes a new watch to report that.
 function detailsOf(row, known) {
   const { creatorId = '', joinedCount = 0, hasGuests = false, hasEndUsers, sharesReads, metadata, permissions = known?.permissions } = row;
-  const { isDefault = false, isArchived = false, policy = null } = permissions && !row.permissions ? known : row;
-  return { isDefault, isArchived: row.isArchived || isArchived, creatorId, joinedCount, policy, permissions, hasGuests, hasEndUsers, sharesReads, metadata, retention: row.retention };
+  const { isDefault = false, isArchived = false, policy = null, callVersion } = permissions && !row.permissions ? known : row;
+  return { isDefault, isArchived: row.isArchived || isArchived, creatorId, joinedCount, policy, permissions, hasGuests, hasEndUsers, sharesReads, metadata, callVersion, retention: row.retention };
 }
 
 const uncounted = (marks) => (marks ? marks.last - marks.read - marks.unread : NaN);

@@ -16,6 +16,8 @@ import { messageExcerpt } from '../messages/excerpts.js';
 import { nameText } from '../people/names.js';
 import { NoticeClaims } from './notice_claims.js';
 import { areNoticesOn } from './notice_settings.js';
+import { showSystemNotice } from './system_notice.js';
+import { isCallMessage } from '../organization/calls.js';
 import { isAddressed } from '../references.js';
 import { isQuiet } from '../people/status.js';
 import { authorOf, isKnownTo, isReminder, staysInThread, threads } from '../lib/story.js';
@@ -204,7 +206,8 @@ export class Notices {
   async #tell(channel, progress, messages, checked) {
     const { channelId, isDirect } = channel;
     const me = this.#person.name;
-    const news = messages.filter((message) => !staysInThread(message) && !message.isImported && !message.aboutChannelId &&
+    const rings = (message) => isDirect && isCallMessage(message);
+    const news = messages.filter((message) => !rings(message) && !staysInThread(message) && !message.isImported && !message.aboutChannelId &&
       !isKnownTo(message, me) && !this.#memory.isOwn(message) && Number(message.timestampUnixMs) >= (progress.notBeforeMs ?? 0));
     await groups.loadMentioned(news);
     const isToUser = ({ authorId }) => isDirect || isEndUser(authorId);
@@ -240,23 +243,8 @@ export class Notices {
   }
 
   #notify(title, content) {
-    const options = { ...content, icon: 'push/icon-192.png', badge: 'push/badge.png' };
-    try {
-      this.#shown.get(options.tag)?.notice?.close?.(); // Safari ignores the tag
-      const notice = new Notification(title, options);
-      notice.onclick = () => {
-        window.focus();
-        window.location.hash = options.data;
-      };
-      return notice;
-    } catch {
-      // Phones want it from the service worker.
-      navigator.serviceWorker?.ready.then(async (registration) => {
-        await globalThis.showNotice(registration, title, { ...options, data: { place: options.data } });
-        await globalThis.closeNotices(registration, globalThis.isReplaced);
-      }).catch(() => {});
-      return null;
-    }
+    this.#shown.get(content.tag)?.notice?.close?.(); // Safari ignores the tag
+    return showSystemNotice(title, content);
   }
 
   async #close(isMeant) {

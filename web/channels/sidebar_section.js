@@ -7,7 +7,7 @@ import { watch } from '../store/effects.js';
 import { place, slices } from '../store/state.js';
 import { numberText, t, tn } from '../languages/translate.js';
 
-/** @typedef {import('../people/channel_names.js').Named & {channelId: string}} Listed */
+/** @typedef {import('../people/channel_names.js').Named & {channelId: string, callVersion?: string}} Listed */
 /** @typedef {{canArrange: boolean}} State of the sidebar */
 
 const UNREAD_MAX = 99; // larger numbers are shown as 99+
@@ -74,12 +74,14 @@ function lookOf(channel, { canArrange }) {
 function fillRow(row, { channel, unread, mentions, isCurrent, isMuted, hasDraft, canArrange }) {
   const { channelId, name, isPrivate, isDirect } = channel;
   const [link, more] = row.children;
-  const [, label, draft, mentionMark, mark] = link.children;
+  const [, label, draft, mentionMark, mark] = link.querySelectorAll(':scope > :not(.icon-phone)');
   showTitle(/** @type {HTMLElement} */ (label), channel, name || channelId, memory.subject);
   showCount(mark, unread, capped(unread), () => tn('{count} unread message', '{count} unread messages', unread));
   showCount(mentionMark, isDirect ? 0 : mentions, '@', () => tn('{count} mention', '{count} mentions', mentions));
   draft.toggleAttribute('hidden', !hasDraft);
   if (hasDraft && !draft.firstChild) draft.append(icon('edit', t('Draft|noun'))); // icons make rows slow to scroll in
+  link.querySelector('.icon-phone')?.remove();
+  if (channel.callVersion) label.after(icon('phone', t('Call in progress')));
   link.setAttribute('title', isPrivate ? name : name && channelId);
   link.classList.toggle('is-direct', isDirect);
   link.classList.toggle('has-unread', unread > 0);

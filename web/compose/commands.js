@@ -4,7 +4,7 @@ import { confirmed } from '../lib/confirm.js';
 import { TOPIC_BYTES_MAX } from '../lib/format.js';
 import { isGuest } from '../guests/guests.js';
 import { onDemand } from '../lib/on_demand.js';
-import { callText, hasCalls } from '../organization/calls.js';
+import { hasCalls, hasMeetings, meetingText } from '../organization/calls.js';
 import { pollText } from '../polls/polls.js';
 import { isComplete, typedPoll } from '../polls/typed_poll.js';
 import { nameText } from '../people/names.js';
@@ -30,6 +30,7 @@ import { language, sentences, t, tn } from '../languages/translate.js';
  * @property {import('../apps/bot_commands.js').BotCommands} [bots]
  * @property {(message: {channelId: string, text: string}) => boolean} send
  * @property {(channelId: string) => void} goTo
+ * @property {(channelId: string) => void} enterCall
  * @property {() => void} onProfileChange
  * @property {typeof import('../scheduled/scheduled.js').withScheduler} withScheduler
  */
@@ -273,13 +274,18 @@ export const COMMANDS = [
   {
     name: 'call',
     takes: t('text|what follows a command'),
-    about: t('Post a link to a new call'),
+    about: t('Start or join a call'),
     mayBeBare: true,
     yieldsToApp: true,
-    isOffered: hasCalls,
-    async run(rest, { client, post }) {
-      post(await callText(client, rest));
-      return false;
+    isOffered: () => hasCalls() || hasMeetings(),
+    async run(rest, { client, post, channelId, enterCall }) {
+      if (!hasCalls()) {
+        post(await meetingText(client, rest));
+        return false;
+      }
+      if (rest) post(rest);
+      enterCall(channelId);
+      return rest ? false : '';
     },
   },
   {

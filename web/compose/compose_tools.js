@@ -3,7 +3,7 @@ import { isOfInputMethod } from '../lib/composition.js';
 import { icon, make } from '../lib/dom.js';
 import { shortCodeAt } from '../markup/emoji.js';
 import { pickEmoji } from '../markup/emoji_picker.js';
-import { hasCalls } from '../organization/calls.js';
+import { hasMeetings } from '../organization/calls.js';
 import { watch } from '../store/effects.js';
 import { markAtCursor } from './cursor_marks.js';
 import { onDemand } from '../lib/on_demand.js';
@@ -48,9 +48,9 @@ export class ComposeTools {
   /**
    * @param {HTMLTextAreaElement} field
    * @param {HTMLButtonElement} attach
-   * @param {() => void} onCall
+   * @param {() => void} onMeeting
    */
-  constructor(field, attach, onCall) {
+  constructor(field, attach, onMeeting) {
     this.#field = field;
     field.addEventListener('input', () => withFormats(() => {}), { once: true });
     field.addEventListener('replace', () => this.#unfinished.splice(0));
@@ -77,16 +77,16 @@ export class ComposeTools {
         else withFormats((module) => field.value === value && this.#apply(module[format](field, mark)));
       }),
     );
-    const call = this.#button(
-      t('Post a link to a new call'),
+    const meeting = this.#button(
+      t('Post a link to an outside meeting'),
       '',
       drawing('M2.5 5.5h10v9h-10zM12.5 9l5-3v8l-5-3'),
-      onCall,
+      onMeeting,
     );
-    call.id = 'call-button';
-    watch(hasCalls, (isOn) => call.toggleAttribute('hidden', !isOn));
+    meeting.id = 'meeting-button';
+    watch(hasMeetings, (isOn) => meeting.toggleAttribute('hidden', !isOn));
     this.#shortcuts.set('U', attach);
-    this.element.append(attach, emoji, call, toggle, make('div', { class: 'compose-formats' }, ...formats));
+    this.element.append(attach, emoji, meeting, toggle, make('div', { class: 'compose-formats' }, ...formats));
     // The toolbar is one stop of the Tab key, at a button that is never hidden. The arrows move within it.
     for (const button of this.element.querySelectorAll('button')) button.tabIndex = button === emoji ? 0 : -1;
     this.element.addEventListener('mousedown', (event) => event.preventDefault()); // the box keeps its focus and keyboard

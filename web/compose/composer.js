@@ -7,7 +7,7 @@ import { directory } from '../people/directory.js';
 import { byId, make, setText } from '../lib/dom.js';
 import { Drafts, EDITS_MAX } from './drafts.js';
 import { byteCount } from '../lib/format.js';
-import { callText } from '../organization/calls.js';
+import { meetingText } from '../organization/calls.js';
 import { alertAbout } from './send_alerts.js';
 import { directTypingTo } from '../lib/typing_focus.js';
 import { UploadTray } from '../files/upload_tray.js';
@@ -77,7 +77,7 @@ export class Composer {
     this.#form.before(this.#standIn, this.#box);
     this.#box.append(...this.#status.elements, this.#audience, this.#refusal, this.#form);
     this.#field.before(this.#uploads.element);
-    this.#tools = new ComposeTools(this.#field, this.#uploads.button, () => this.#startCall());
+    this.#tools = new ComposeTools(this.#field, this.#uploads.button, () => this.#postMeeting());
     this.#field.after(this.#tools.element);
     this.#field.addEventListener('input', () => {
       if (!this.#drafts) return;
@@ -333,12 +333,12 @@ export class Composer {
     };
   }
 
-  async #startCall() {
+  async #postMeeting() {
     if (!this.#drafts || performance.now() - this.#calledAtMs < CALL_PAUSE_MS) return;
     this.#calledAtMs = performance.now();
     const { place } = this;
     const send = this.#senderHere(place);
-    await callText(this.#client).then(send, ({ message }) => this.tell(place, message));
+    await meetingText(this.#client).then(send, ({ message }) => this.tell(place, message));
   }
 
   // A provisional conversation has got its real id.

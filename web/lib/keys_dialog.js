@@ -23,6 +23,7 @@ const GROUPS = [
       ['ALT SHIFT ↓ ↑', t('The next or previous unread conversation')],
       ['CTRL K', t('Find a conversation, a person or a message')],
       ['CTRL SHIFT F', t('Search messages')],
+      ['CTRL SHIFT H', t('To the buttons of a call that rings')],
       ['CTRL /', t('This list')],
     ],
   ],

@@ -35,9 +35,10 @@ const ONLY_SIGNS = new RegExp(String.raw`^(?:(?:\p{Extended_Pictographic}${SIGN_
 
 /** @typedef {(box: HTMLElement, place: any, message: any, plain: () => HTMLElement | null) => void} ShowBlocks `plain` draws its text */
 
-// apps/apps.js and views/views_start.js draw them.
+// apps/apps.js, views/views_start.js and calls/entry.js draw them.
 export const botButtons = {
   elementOf: /** @type {(place: any, message: any) => HTMLElement | null} */ (() => null),
+  cardOf: /** @type {(place: any, view: any) => HTMLElement | null} */ (() => null),
   showBlocks: /** @type {ShowBlocks} */ (() => {}),
   showStream: /** @type {(box: HTMLElement, channelId: string, sequence: string) => unknown} */ (() => {}),
 };
@@ -251,6 +252,7 @@ export function fillMessage(element, { view, place, me, isOwn = false, may = /**
   const shown = setParts(body.firstChild, [
     ['alias', mayHaveAlias(message) && version, () => aliasElement(message)],
     ['quote', quoted && excerptText(quoted), () => quoteOf(quote, quoted)],
+    ['card', !isDeleted && version, () => botButtons.cardOf(place, view)],
     ['text', isDeleted ? `deleted-${isErased}` : !isRich && !message.isStreaming && version, () => (isDeleted ? tombstone(isErased) : editedContent(view, me))],
     ['stream', Boolean(message.isStreaming), () => streamBox(place, message, me)],
     ['blocks', isRich, () => make('div', { class: 'bot-layout' })], // it outlasts edits, with what was typed into it

@@ -48,9 +48,12 @@ class Organization {
         logoUrl = '',
         callUrl = '',
         patterns = [],
-      } = client.hello?.hasAccounts ? await client.call('GetOrganization', {}, { timeoutMs: LOAD_MS }) : {};
+        hasCalls = false,
+      } = client.hello?.hasAccounts
+        ? await client.call('GetOrganization', {}, { timeoutMs: LOAD_MS })
+        : { hasCalls: true }; // without accounts, only JoinCall tells whether calls are off
       this.learn({ name, logoUrl });
-      if (hasLogin) session.links = { callUrl, patterns };
+      if (hasLogin) Object.assign(session, { links: { callUrl, patterns }, hasCalls });
     } catch {
       // The next connection asks again.
     }

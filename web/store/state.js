@@ -17,6 +17,7 @@ export const session = store.record(
     appIds: /** @type {string[]} */ ([]), // for a guest, whom GetUsers does not tell who is a bot
     apps: /** @type {import('../apps/bot_commands.js').App[] | null} */ (null),
     notifications: /** @type {import('../notifications/hours.js').Settings | null} */ (null),
+    hasCalls: false,
     hasMail: false,
     hasScheduled: false,
     scheduled: /** @type {{items: import('../scheduled/scheduled_list.js').Item[], tag: string} | null} */ (null),

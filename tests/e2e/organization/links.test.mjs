@@ -8,7 +8,7 @@ import { findings } from '../lib/axe.mjs';
 import { act } from '../lib/message_actions.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
 
-const scene = office();
+const scene = office({ extra: 'calls: {enabled: false}\n' });
 const PAY = { prefix: 'PAY-', url: 'https://t.example/PAY-{id}' };
 
 const say = (channelId, text) => scene.bob.call('SendMessage', { channelId, text }, RETRY);
@@ -19,7 +19,7 @@ test('the form names what is wrong, and what it saves reaches old messages at on
   await say('general', 'see PAY-412');
   const page = await scene.open(scene.root, '#general');
   await see(page, '.message', 'PAY-412');
-  assert.equal(await page.isVisible('#call-button'), false);
+  assert.equal(await page.isVisible('#meeting-button'), false);
   await page.fill('#composer-text', '/call');
   await page.click('#send-button');
   await see(page, '#compose', 'An admin has to set an address for calls first.');
@@ -75,14 +75,15 @@ test('only whole words outside code and links are tickets, and the text stays as
   await see(page, '#versions-list a.ticket', 'PAY-7');
 });
 
-test('the button and /call each post a new room at the present provider; a double click posts one, and the draft stays', async () => {
+test('with calls off, the button and /call each post a new room at the present provider; a double click posts one, and the draft stays', async () => {
   await scene.call('SetLinks', { callUrl: 'https://former.example/{id}' });
   await scene.channel('calls');
   const page = await scene.open(scene.ann, '#calls');
-  await see(page, '#call-button:visible');
+  await see(page, '#meeting-button:visible');
+  assert.equal(await page.isVisible('#call-button'), false);
   await scene.call('SetLinks', { callUrl: 'https://meet.example/{id}' });
   await page.fill('#composer-text', '/call Standup');
-  await page.dblclick('#call-button');
+  await page.dblclick('#meeting-button');
   assert.equal(await page.inputValue('#composer-text'), '/call Standup');
   await page.click('#send-button');
   const texts = await until('both calls', async () => {
