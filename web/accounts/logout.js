@@ -46,6 +46,7 @@ export async function mayDiscard(count) {
  * @param {Session} [next] the session of the account that takes over
  */
 export async function logOut(client, session, next) {
+  window.dispatchEvent(new Event('logout')); // a call is left while the client can still say so
   client.close();
   eraseCopy();
   memory.release(session.userId);

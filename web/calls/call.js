@@ -8,8 +8,9 @@ import { Participation } from './participation.js';
 /** @type {{remove: () => void, focus: () => void} | undefined} It outlasts a call, to say why that has ended. */
 let panel;
 let lastJoin = Promise.resolve();
+let leaveCurrent = () => {};
 
-export const leaveCall = () => currentCall.value?.leave();
+export const leaveCall = () => leaveCurrent();
 
 /** @param {AbortSignal} signal A phone whose screen sleeps may lose its microphone. */
 function keepAwake(signal) {
@@ -51,12 +52,13 @@ export function joinCall(client, channelId, { callId = '' } = {}) {
   const views = scope(() => {
     follow(() => {
       if (participation.hasEnded.value || tab.isLocked) leave();
-      else currentCall.value = { channelId, callId: participation.call.value?.callId ?? callId, leave };
+      else currentCall.value = { channelId, callId: participation.call.value?.callId ?? callId };
     });
     return {};
   });
-  currentCall.value = { channelId, callId, leave };
-  window.addEventListener('pagehide', leave, { signal: over.signal });
+  currentCall.value = { channelId, callId };
+  leaveCurrent = leave;
+  for (const event of ['pagehide', 'logout']) window.addEventListener(event, leave, { signal: over.signal });
   keepAwake(over.signal);
   panel = showPanel(participation);
   lastJoin = participation.join(callId, lastJoin);

@@ -61,7 +61,7 @@ export function isRepeatable(method, params) {
   if (method === 'ScheduleMessage') return Boolean(params?.message?.clientMessageId);
   if (method === 'SendMessages')
     return Boolean(params?.messages?.every?.((/** @type {any} */ message) => message?.clientMessageId));
-  if (method === 'SetView' || method === 'CreatePrivateChannel') return Boolean(params?.requestId);
+  if (['SetView', 'CreatePrivateChannel', 'JoinCall'].includes(method)) return Boolean(params?.requestId);
   if (method === 'PostToHook') return Boolean(params?.idempotencyKey);
   if (method === 'CreateChannel') return Boolean(params?.channelId);
   return false;
