@@ -9,6 +9,8 @@ cluster:
     - {node_id: node1, raft_addr: 127.0.0.1:7010, grpc_addr: 127.0.0.1:9010, http_addr: 127.0.0.1:8090}
 http:
   allowed_origins: ["http://127.0.0.1:3000"]
+files: {quota: 5GiB}
+search: {enabled: true}
 auth:
   mode: required
   jwt: {keys_dir: ./jwt.d}

@@ -17,7 +17,8 @@ const chat = connect(CHAT, { token: () => signToken({ sub: 'shop:backend', roles
 async function page(/** @type {string} */ subject) {
   const { user } = await chat.call('SetEndUser', { subject, displayName: 'Visitor', metadata: { plan: 'free' } });
   const room = { name: `Support ${subject.slice(-4)}`, memberIds: [user.userId, ...AGENTS.split(',')] };
-  const { channelId } = await chat.createPrivateChannel({ ...room, sharesReads: true, requestId: user.userId });
+  const [open] = (await chat.call('ListConversations', { readerId: user.userId, limit: 1 })).conversations;
+  const { channelId } = open?.channel ?? (await chat.createPrivateChannel({ ...room, sharesReads: true }));
   return `<!doctype html><meta name="viewport" content="width=device-width"><title>Shop</title>
     <raftogram-chat id="chat" channel="${channelId}" style="height: 90dvh"></raftogram-chat>
     <script>chat.getToken = async () => (await fetch('/token')).text();</script>

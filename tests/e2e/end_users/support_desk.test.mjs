@@ -59,7 +59,15 @@ test('a customer talks with an agent through a killed leader, is banned, and is 
   const url = await until('the shop', () => /^Open (\S+)\n/m.exec(shop.stdout)?.[1]);
 
   const stranger = await visit(browser, url);
-  await write(stranger.locator('#chat'), 'Another order');
+  const other = stranger.locator('#chat');
+  for (const [method, more] of [['ArchiveChannel', { isArchived: true }], ['TrashChannel']]) {
+    await ann.call(method, { channelId: await other.getAttribute('channel'), ...more }, RETRY);
+    await stranger.reload();
+    await write(other, 'Another order');
+    await shows(other, '#messages .text', 'Another order');
+  }
+  await stranger.reload();
+  await shows(other, '#messages .text', 'Another order');
   const page = await visit(browser, url, { viewport: { width: 360, height: 740 } });
   const chat = page.locator('#chat');
   await write(chat, 'My parcel is damaged');
@@ -81,12 +89,13 @@ test('a customer talks with an agent through a killed leader, is banned, and is 
   await shows(chat, '.text', 'We will replace it');
   await shot(page, 'support-desk');
 
-  const customer = connect(`http://${follower.http}`, { token: await page.evaluate(() => globalThis.chat.getToken()) });
+  const jwt = await page.evaluate(() => globalThis.chat.getToken());
+  const customer = connect(`http://${follower.http}`, { getToken: () => jwt });
   t.after(() => customer.close());
   const { user } = await customer.call('WhoAmI', {}, RETRY);
-  const listed = async (method, field, key) => (await customer.call(method, {}, RETRY))[field].map((row) => row[key]);
-  assert.deepEqual(await listed('ListChannels', 'channels', 'channelId'), [channelId]);
-  assert.deepEqual((await listed('ListUsers', 'users', 'userId')).sort(), ['ann', user.userId].sort());
+  const { channels } = await customer.call('ListChannels', {}, RETRY);
+  assert.deepEqual(channels.map((channel) => channel.channelId), [channelId]);
+  await assert.rejects(customer.call('ListUsers', {}, RETRY), { reason: 'FORBIDDEN' });
   assert.deepEqual((await customer.call('SearchMessages', { query: 'another' }, RETRY)).hits, []);
 
   await ann.call('SetDisabled', { userId: user.userId, isDisabled: true }, RETRY);
