@@ -94,7 +94,10 @@ test('a customer talks with an agent through a killed leader, is banned, and is 
   t.after(() => customer.close());
   const { user } = await customer.call('WhoAmI', {}, RETRY);
   const { channels } = await customer.call('ListChannels', {}, RETRY);
-  assert.deepEqual(channels.map((channel) => channel.channelId), [channelId]);
+  assert.deepEqual(
+    channels.map((channel) => channel.channelId),
+    [channelId],
+  );
   await assert.rejects(customer.call('ListUsers', {}, RETRY), { reason: 'FORBIDDEN' });
   assert.deepEqual((await customer.call('SearchMessages', { query: 'another' }, RETRY)).hits, []);
 
