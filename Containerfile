@@ -1,8 +1,8 @@
 # An image of one raftogram node, for podman, buildah and docker:
 #
 #   podman build --format docker -t raftogram .        (OCI's format would lose the HEALTHCHECK)
-#   podman run --read-only -p 127.0.0.1:9000:9000 -p 127.0.0.1:8080:8080 -v raftogram:/var/lib/raftogram \
-#     -e RAFTOGRAM_AUTH__MODE=off -e RAFTOGRAM_PEER_TLS__MODE=off \
+#   podman run --read-only -p 127.0.0.1:9000:9000 -p 127.0.0.1:8080:8080 -p 127.0.0.1:8080:8080/udp \
+#     -v raftogram:/var/lib/raftogram -e RAFTOGRAM_AUTH__MODE=off -e RAFTOGRAM_PEER_TLS__MODE=off \
 #     -e RAFTOGRAM_CLUSTER__NODE_ID=node1 -e RAFTOGRAM_CLUSTER__PEERS='[{node_id: node1, raft_addr: "127.0.0.1:7000",
 #     grpc_addr: "127.0.0.1:9000", http_addr: "127.0.0.1:8080"}]' raftogram
 #
@@ -35,8 +35,8 @@ RUN useradd --system --uid 10001 --home-dir /var/lib/raftogram --shell /usr/sbin
 COPY conf/container/config.yml /etc/raftogram/config.yaml
 USER 10001
 VOLUME /var/lib/raftogram
-# Node to node; gRPC; HTTP, WebSocket and the page.
-EXPOSE 7000 9000 8080
+# Node to node; gRPC; HTTP, WebSocket and the page; calls, which fall back to the HTTP port.
+EXPOSE 7000 9000 8080 8080/udp
 # Exit code 3: no quorum. The node itself is alive then, and restarting it would not help. With TLS or logins the check
 # needs RAFTOGRAM_ADDR, RAFTOGRAM_CA and RAFTOGRAM_TOKEN_FILE, as every raftogramctl does.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s \

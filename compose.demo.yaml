@@ -34,17 +34,17 @@ services:
   node1:
     <<: *node
     environment: {<<: *peers, RAFTOGRAM_CLUSTER__NODE_ID: node1}
-    ports: ["127.0.0.1:8080:8080", "127.0.0.1:9000:9000", "127.0.0.1:6667:6667"]
+    ports: ["127.0.0.1:8080:8080", "127.0.0.1:8080:8080/udp", "127.0.0.1:9000:9000", "127.0.0.1:6667:6667"]
     volumes: ["node1:/var/lib/raftogram", "backups1:/var/lib/raftogram-backups"]
   node2:
     <<: *node
     environment: {<<: *peers, RAFTOGRAM_CLUSTER__NODE_ID: node2}
-    ports: ["127.0.0.1:8081:8080", "127.0.0.1:9001:9000", "127.0.0.1:6668:6667"]
+    ports: ["127.0.0.1:8081:8080", "127.0.0.1:8081:8080/udp", "127.0.0.1:9001:9000", "127.0.0.1:6668:6667"]
     volumes: ["node2:/var/lib/raftogram", "backups2:/var/lib/raftogram-backups"]
   node3:
     <<: *node
     environment: {<<: *peers, RAFTOGRAM_CLUSTER__NODE_ID: node3}
-    ports: ["127.0.0.1:8082:8080", "127.0.0.1:9002:9000", "127.0.0.1:6669:6667"]
+    ports: ["127.0.0.1:8082:8080", "127.0.0.1:8082:8080/udp", "127.0.0.1:9002:9000", "127.0.0.1:6669:6667"]
     volumes: ["node3:/var/lib/raftogram", "backups3:/var/lib/raftogram-backups"]
   prometheus:
     image: docker.io/prom/prometheus

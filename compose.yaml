@@ -4,6 +4,7 @@
 #
 # Chat at https://127.0.0.1:8080/ (8081, 8082: the other nodes), and IRC on 6667 to 6669. TLS is needed because a
 # published port does not reach the node over loopback. The nodes share one volume, which also holds the keys of the CAs.
+# Calls use each node's http_addr, over TCP and UDP. Behind a reverse proxy, see docs/operate/calls.md.
 x-settings: &settings
   RAFTOGRAM_CLUSTER__PEERS: >-
     [{node_id: node1, raft_addr: "node1:7000", grpc_addr: "127.0.0.1:9000", http_addr: "127.0.0.1:8080"},
@@ -68,17 +69,17 @@ services:
   node1:
     <<: *node
     environment: {<<: *settings, RAFTOGRAM_CLUSTER__NODE_ID: node1}
-    ports: ["127.0.0.1:8080:8080", "127.0.0.1:9000:9000", "127.0.0.1:6667:6667"]
+    ports: ["127.0.0.1:8080:8080", "127.0.0.1:8080:8080/udp", "127.0.0.1:9000:9000", "127.0.0.1:6667:6667"]
     volumes: ["team:/var/lib/raftogram", "backups1:/var/lib/raftogram-backups"]
   node2:
     <<: *node
     environment: {<<: *settings, RAFTOGRAM_CLUSTER__NODE_ID: node2}
-    ports: ["127.0.0.1:8081:8080", "127.0.0.1:9001:9000", "127.0.0.1:6668:6667"]
+    ports: ["127.0.0.1:8081:8080", "127.0.0.1:8081:8080/udp", "127.0.0.1:9001:9000", "127.0.0.1:6668:6667"]
     volumes: ["team:/var/lib/raftogram", "backups2:/var/lib/raftogram-backups"]
   node3:
     <<: *node
     environment: {<<: *settings, RAFTOGRAM_CLUSTER__NODE_ID: node3}
-    ports: ["127.0.0.1:8082:8080", "127.0.0.1:9002:9000", "127.0.0.1:6669:6667"]
+    ports: ["127.0.0.1:8082:8080", "127.0.0.1:8082:8080/udp", "127.0.0.1:9002:9000", "127.0.0.1:6669:6667"]
     volumes: ["team:/var/lib/raftogram", "backups3:/var/lib/raftogram-backups"]
 
 volumes: {team: , backups1: , backups2: , backups3: , node1: } # node1 is only read, by init

@@ -6,6 +6,8 @@
 # Put your image's name below first; the repository's Containerfile makes it. chart/ makes the same with
 # values of your own, and docs/start/install.md explains both. The nodes have accounts, TLS between them, and hourly
 # backups on a second volume. Logins work through kubectl port-forward, or an Ingress in http.trusted_proxies.
+# Calls pass through neither an Ingress nor the service, so they fail with guests and between networks. Name a TURN
+# server in calls.turn, or use the chart's calls.relayDomain: see docs/operate/calls.md.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -5,7 +5,7 @@ cluster:
   node_id: node1
   raft_bind_addr: 0.0.0.0:7000    # reachable from the other two nodes, and from nobody else
   grpc_bind_addr: 0.0.0.0:9000
-  health_bind_addr: 0.0.0.0:8080
+  health_bind_addr: 0.0.0.0:8080  # HTTP; calls also use this port over UDP
   data_dir: /var/lib/raftogram
   peers:
     - {node_id: node1, raft_addr: 10.0.0.1:7000, grpc_addr: 10.0.0.1:9000, http_addr: 10.0.0.1:8080}

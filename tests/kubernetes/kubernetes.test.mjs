@@ -91,9 +91,32 @@ if (!IS_INSIDE) {
     assert.deepEqual(all['NetworkPolicy raftogram'].spec.ingress[0].ports.at(-1), { port: 'irc' });
   });
 
+  test('a domain for calls gives each voter a relay of its own, which TCP and UDP reach', { ...hasSchemas, ...hasHelm }, () => {
+    const yaml = render(...set({ ...REPLICAS, 'calls.relayDomain': 'calls.example.com' }));
+    validate(yaml);
+    const all = compared(yaml);
+    const relays = Object.values(all).filter(({ spec }) => spec?.type === 'LoadBalancer');
+    assert.deepEqual(relays.map(({ spec }) => Object.values(spec.selector)), [['raftogram-0'], ['raftogram-1'], ['raftogram-2']]);
+    const ports = relays[0].spec.ports.map(({ port, protocol }) => ({ port, protocol }));
+    assert.deepEqual(ports, [{ port: 3478, protocol: 'TCP' }, { port: 3478, protocol: 'UDP' }]);
+    assert.deepEqual(all['NetworkPolicy raftogram'].spec.ingress.at(-1), { ports });
+    const relayOf = (name) => all[`StatefulSet ${name}`].spec.template.spec.containers[0].env.filter((each) => each.name.includes('CALLS')).map(({ value }) => value);
+    assert.deepEqual(relayOf('raftogram'), ['0.0.0.0:3478', '$(RAFTOGRAM_CLUSTER__NODE_ID).calls.example.com:3478']);
+    assert.deepEqual(relayOf('raftogram-replica'), []);
+  });
+
+  test('the chart mounts the secret of an outside TURN server for calls, and needs it', hasHelm, () => {
+    const server = { 'config.calls.turn.urls[0]': 'turn:turn.example.com' };
+    const all = compared(render(...set({ ...server, 'calls.turnSecret': 'coturn' })));
+    assert.deepEqual(all['ConfigMap raftogram'].data['config.yaml'].calls, { turn: { urls: ['turn:turn.example.com'], secret_file: '/run/secrets/turn/secret' } });
+    assert.equal(all['StatefulSet raftogram'].spec.template.spec.volumes.find(({ name }) => name === 'turn').secret.secretName, 'coturn');
+    assert.match(run('helm', ['template', 'x', CHART, ...set(server)]).stderr, /needs both calls\.turnSecret/);
+    assert.match(run('helm', ['template', 'x', CHART, ...set({ ...server, 'calls.relayDomain': 'a' })]).stderr, /set either/);
+  });
+
   test('an empty section of the values counts as absent', hasHelm, () => {
     const sections = ['http', 'auth', 'cluster', 'irc', 'tls', 'peer_tls', 'mail', 'backups', 'files.s3'].map((name) => `config.${name}`);
-    const empty = Object.fromEntries([...sections, 'auth', 'tls', 'peerTls', 'service', 'storage', 'backups'].map((name) => [name, null]));
+    const empty = Object.fromEntries([...sections, 'auth', 'tls', 'peerTls', 'service', 'storage', 'backups', 'calls'].map((name) => [name, null]));
     assert.deepEqual(compared(render(...set(empty))), compared(render()));
     assert.ok(compared(render(...set({ config: null })))['ConfigMap raftogram']);
   });
@@ -151,9 +174,10 @@ if (!IS_INSIDE) {
     assert.match(run('helm', ['template', 'x', CHART, ...set({ 'readReplicas.enabled': true, ...SECRETS })]).stderr, /readReplicas\.job\.tokenSecret/);
   });
 
-  test('with accounts the chart has the default roles, unless it is given its own', hasHelm, () => {
+  test('with accounts the chart has the default roles but `backend`, unless it is given its own', hasHelm, () => {
     const auth = (values) => compared(render(...set({ 'auth.accounts.enabled': true, ...values })))['ConfigMap raftogram'].data['config.yaml'].auth;
     const [roles] = parse(readFileSync(join(ROOT, 'conf/roles.yaml'), 'utf8'));
+    delete roles.backend;
     assert.deepEqual(auth({}), { mode: 'required', accounts: { enabled: true }, roles });
     assert.deepEqual(auth({ 'config.auth.roles.member.channels.general[0]': 'read' }).roles, { member: { channels: { general: ['read'] } } });
     assert.match(run('helm', ['template', 'x', CHART, ...set({ 'auth.keysSecret': 'keys', 'auth.accounts.setupCodeSecret': 'setup' })]).stderr, /auth\.accounts\.enabled=true/);

@@ -1,4 +1,4 @@
-# The value of auth.roles that `raftogramctl init`, `./do run --team` and the Helm chart write.
+# The value of auth.roles that `raftogramctl init`, `./do run --team` and the Helm chart (without `backend`) write.
 admin:
   channels: {"*": [read, send, create, send_as, moderate, manage]}
   kv: {"*": [read, write]}

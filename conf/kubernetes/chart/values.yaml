@@ -49,7 +49,7 @@ auth:
   keysSecret: "" # public keys of tokens: KID.pem
   usersSecret: "" # the users file, under the key "users"
   # Passwords need tls.secret, or a proxy in config.http.trusted_proxies that terminates TLS. Unless
-  # config.auth.roles is set, the roles are those of roles.yaml.
+  # config.auth.roles is set, the roles are those of roles.yaml, except `backend`.
   accounts:
     # enabled: true
     setupCodeSecret: "" # the code that creates the first admin, under the key "setup-code"
@@ -80,6 +80,16 @@ backups:
 mail:
   credentialsSecret: ""
   caSecret: ""
+
+# Calls pass through neither an Ingress nor the service. Without one of these two, they fail with guests and between
+# networks: docs/operate/calls.md.
+calls:
+  # Gives each voter a LoadBalancer service for TCP and UDP port 3478. Point POD.DOMAIN at it, such as
+  # raftogram-0.calls.example.com. ExternalDNS does that by itself.
+  relayDomain: ""
+  annotations: {} # of those services
+  # Or an outside TURN server: a secret with its shared secret under the key "secret". Set config.calls.turn.urls.
+  turnSecret: ""
 
 # Anything else of the configuration: docs/reference/configuration.md. Wins over what the chart writes. An empty
 # section counts as absent, and Helm then drops its defaults below too.

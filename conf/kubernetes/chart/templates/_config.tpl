@@ -86,7 +86,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 {{- /* Never merged with the given roles, which would gain permissions. */}}
 {{- if not (dig "auth" "roles" dict .Values.config) }}
-{{- $_ := set $auth "roles" (.Files.Get "roles.yaml" | fromYaml) }}
+{{- $_ := set $auth "roles" (include "raftogram.standardRoles" . | fromYaml) }}
 {{- end }}
 {{- else if $choices.setupCodeSecret }}
 {{- fail "auth.accounts.setupCodeSecret is set, but accounts are off: set auth.accounts.enabled=true" }}
@@ -133,6 +133,14 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- if $mail }}
 {{- $_ := set $config "mail" $mail }}
 {{- end }}
+{{- $turnUrls := dig "calls" "turn" "urls" list .Values.config }}
+{{- if and .Values.calls.relayDomain $turnUrls }}
+{{- fail "an outside TURN server replaces the nodes' relays: set either calls.relayDomain or config.calls.turn.urls" }}
+{{- else if ne (empty .Values.calls.turnSecret) (empty $turnUrls) }}
+{{- fail "an outside TURN server needs both calls.turnSecret and config.calls.turn.urls" }}
+{{- else if $turnUrls }}
+{{- $_ := set $config "calls" (dict "turn" (dict "secret_file" "/run/secrets/turn/secret")) }}
+{{- end }}
 {{- $modes := dict "auth" (dict "mode" $choices.authMode) "peer_tls" (dict "mode" $choices.peerMode) }}
 {{- toYaml (mustMergeOverwrite $config (deepCopy .Values.config) $modes) }}
 {{- end }}
@@ -153,6 +161,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- $choices := include "raftogram.choices" . | fromJson }}
 {{- $secrets := dict "tls" .Values.tls.secret "peer-tls" $choices.peerSecret "keys" .Values.auth.keysSecret "users" .Values.auth.usersSecret "setup-code" $choices.setupCodeSecret }}
 {{- $_ := set $secrets "backups-key" (dig "keySecret" "" (.Values.backups | default dict)) }}
+{{- $_ := set $secrets "turn" .Values.calls.turnSecret }}
 {{- range $name := list "s3" "backups" "mail" }}
 {{- with get $.Values $name }}
 {{- $_ := set $secrets $name .credentialsSecret }}

@@ -12,6 +12,11 @@
 {{- end }}
 {{- end }}
 
+{{- /* They lack `backend`, which reads every private channel: a JWT may claim that name for another reason. */ -}}
+{{- define "raftogram.standardRoles" -}}
+{{- omit (.Files.Get "roles.yaml" | fromYaml) "backend" | toYaml }}
+{{- end }}
+
 {{- /* Fails if a setting of the nodes' present configuration would vanish unasked. Helm forgets a release's values at
 an upgrade that gives any, and what is forgotten may protect or hold data. */ -}}
 {{- define "raftogram.keepSettings" -}}
@@ -23,14 +28,14 @@ an upgrade that gives any, and what is forgotten may protect or hold data. */ -}
 {{- $allowed = append $allowed $section }}
 {{- end }}
 {{- end }}
-{{- $standard := .Files.Get "roles.yaml" | fromYaml }}
+{{- $standard := include "raftogram.standardRoles" . | fromYaml }}
 {{- $lost := list }}
 {{- range include "raftogram.groups" . | fromJsonArray }}
 {{- $present := lookup "v1" "ConfigMap" $.Release.Namespace .name | dig "data" "config.yaml" "" | fromYaml }}
 {{- $next := fromYaml .config }}
 {{- /* The standard roles are no loss. They fill in for forgotten ones, though, and may have all their keys. */}}
 {{- $presentRoles := dig "auth" "roles" dict $present }}
-{{- if or (deepEqual $standard $presentRoles) (deepEqual (omit $standard "backend") $presentRoles) (deepEqual (omit $standard "backend" "sender") $presentRoles) }}
+{{- if or (deepEqual $standard $presentRoles) (deepEqual (omit $standard "sender") $presentRoles) }}
 {{- $_ := unset $present.auth "roles" }}
 {{- else if and (deepEqual $standard (dig "auth" "roles" dict $next)) (not (dig "auth" "roles" dict $.Values.config)) }}
 {{- $_ := unset $next.auth "roles" }}

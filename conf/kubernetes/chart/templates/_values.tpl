@@ -2,7 +2,7 @@
 as absent. Helm has already dropped the chart's defaults for it. Every template begins with this. */ -}}
 {{- define "raftogram.prepareValues" -}}
 {{- include "raftogram.dropNulls" .Values }}
-{{- $_ := merge .Values (dict "config" dict "auth" dict "tls" dict "peerTls" dict "allowedHosts" list
+{{- $_ := merge .Values (dict "config" dict "auth" dict "tls" dict "peerTls" dict "calls" dict "allowedHosts" list
       "service" (dict "type" "ClusterIP") "storage" (dict "size" "20Gi" "className" "")) }}
 {{- end }}
 

@@ -71,6 +71,9 @@ spec:
             matchLabels: {{- .labels | nindent 14 }}
         {{- end }}
       ports: [{port: raft}]
+    {{- if and .Values.calls.relayDomain (not $group.isReplica) }}
+    - ports: [{port: 3478, protocol: TCP}, {port: 3478, protocol: UDP}]
+    {{- end }}
 ---
 # Machines are drained one after the other.
 apiVersion: policy/v1

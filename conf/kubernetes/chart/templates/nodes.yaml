@@ -94,6 +94,11 @@ spec:
           env:
             - name: RAFTOGRAM_CLUSTER__NODE_ID
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            {{- if and .Values.calls.relayDomain (not $group.isReplica) }}
+            - {name: RAFTOGRAM_CALLS__RELAY_BIND_ADDR, value: "0.0.0.0:3478"}
+            - name: RAFTOGRAM_CALLS__RELAY_ADVERTISE_ADDR
+              value: "$(RAFTOGRAM_CLUSTER__NODE_ID).{{ .Values.calls.relayDomain }}:3478"
+            {{- end }}
             # For raftogramctl. Its login lasts as long as the pod.
             - {name: XDG_CONFIG_HOME, value: /run/login}
             {{- if .Values.tls.secret }}
