@@ -48,6 +48,7 @@ export class MessageList extends EventTarget {
   #problem = '';
   #isAtBottom = true;
   #settledTop = 0;
+  #settledEnd = 0; // the greatest scrollTop at that time
   #read = Infinity; // the reader's mark, once it is known
   #unreadAbove = 0; // among the messages that are not shown
   /** @type {Receipts | undefined} */
@@ -218,10 +219,12 @@ export class MessageList extends EventTarget {
     return result;
   }
 
-  // The event may come after more messages, so only scrolling up leaves the end.
+  // The event may come after more messages, so only scrolling up leaves the end. The browser also scrolls up when a row
+  // shrinks, so after a change of the layout it takes more than a screenful.
   #scrolled() {
     const { scrollTop, scrollHeight, clientHeight } = this.#region;
-    if (!this.#isAtBottom || scrollTop < this.#settledTop - 1)
+    const slack = scrollHeight - clientHeight === this.#settledEnd ? 1 : clientHeight;
+    if (!this.#isAtBottom || scrollTop < this.#settledTop - slack)
       this.#isAtBottom = scrollHeight - scrollTop - clientHeight < BOTTOM_PX;
     this.settleSoon();
   }
@@ -243,6 +246,7 @@ export class MessageList extends EventTarget {
     part('jump').hidden = this.#isAtBottom;
     if (this.#isAtBottom) region.scrollTop = region.scrollHeight;
     this.#settledTop = region.scrollTop;
+    this.#settledEnd = region.scrollHeight - region.clientHeight;
     const isNearTop = region.clientHeight > 0 && region.scrollTop < NEAR_PX;
     if (hasEarlier && (isNearTop || this.#read === Infinity)) this.#loadEarlier();
     this.#look();

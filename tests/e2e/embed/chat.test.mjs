@@ -216,6 +216,22 @@ test('earlier messages load on scrolling up, and a bot’s button can be pressed
   await hasUnread(chat, 0);
 });
 
+test('it follows new messages after a row has shrunk and grown within one frame, as that of a sent photo does', async () => {
+  const customer = await scene.customer();
+  await scene.answer(customer.channelId, 'line\n\n'.repeat(30));
+  const chat = await scene.embed(await scene.open(), customer);
+  await hasUnread(chat, 0);
+  await chat.locator('#messages .message').evaluate((/** @type {HTMLElement} */ row) => {
+    const { height } = row.getBoundingClientRect();
+    row.style.cssText = `height: ${height - 30}px; overflow: hidden`;
+    row.getBoundingClientRect(); // the browser pulls the list up
+    row.style.height = `${height + 100}px`;
+    return new Promise(requestAnimationFrame);
+  });
+  const { sequence } = await scene.answer(customer.channelId, 'Below');
+  await until('the answer on the screen', async () => (await markOf(customer)) === Number(sequence));
+});
+
 test('on an origin that is not listed it says so', async () => {
   const page = await scene.open({ origin: `http://localhost:${scene.port}`, path: '/module' });
   const chat = await scene.embed(page, await scene.customer());
