@@ -1,4 +1,4 @@
-/* HMAC-SHA256 from OpenSSL. */
+/* HMACs from OpenSSL. */
 #include "auth/hmac.h"
 
 #include "base/errors.h"
@@ -6,12 +6,21 @@
 #include <openssl/crypto.h>
 #include <openssl/hmac.h>
 
-int hmac_sha256(struct bytes key, struct bytes content, uint8_t out[HMAC_SHA256_BYTES])
+static int compute(const EVP_MD *hash, struct bytes key, struct bytes content, uint8_t *out)
 {
-    return HMAC(EVP_sha256(), key.data, (int)key.size, content.data, content.size, out, NULL) !=
-                   NULL
+    return HMAC(hash, key.data, (int)key.size, content.data, content.size, out, NULL) != NULL
                ? 0
                : ERR_NOMEM;
+}
+
+int hmac_sha256(struct bytes key, struct bytes content, uint8_t out[HMAC_SHA256_BYTES])
+{
+    return compute(EVP_sha256(), key, content, out);
+}
+
+int hmac_sha1(struct bytes key, struct bytes content, uint8_t out[HMAC_SHA1_BYTES])
+{
+    return compute(EVP_sha1(), key, content, out);
 }
 
 bool hmac_is_equal(const void *a, const void *b, size_t size)

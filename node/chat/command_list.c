@@ -8,6 +8,7 @@ extern const struct command_type app_features_commands[];
 extern const struct command_type apps_commands[];
 extern const struct command_type assistants_commands[];
 extern const struct command_type attention_commands[];
+extern const struct command_type calls_commands[];
 extern const struct command_type channel_names_commands[];
 extern const struct command_type channels_commands[];
 extern const struct command_type cluster_commands[];
@@ -43,19 +44,16 @@ extern const struct command_type views_commands[];
 
 /* Messages come first, so that a send is found at once. */
 static const struct command_type *const features[] = {
-    messages_commands,      channels_commands,      attention_commands,
-    accounts_commands,      files_commands,         hooks_commands,
-    people_commands,        push_commands,          import_commands,
-    trash_commands,         make_private_commands,  kv_commands,
-    cluster_commands,       policy_commands,        renewal_commands,
-    scheduled_commands,     emoji_commands,         channel_names_commands,
-    mail_commands,          groups_commands,        organization_commands,
-    notifications_commands, second_factor_commands, apps_commands,
-    slack_commands,         ticket_commands,        interaction_commands,
-    app_features_commands,  views_commands,         streams_commands,
-    assistants_commands,    retention_commands,     holds_commands,
-    provisioning_commands,  activity_commands,      export_commands,
-    end_users_commands,     metadata_commands,      NULL,
+    messages_commands,     channels_commands,      attention_commands,     accounts_commands,
+    files_commands,        hooks_commands,         people_commands,        push_commands,
+    import_commands,       trash_commands,         make_private_commands,  kv_commands,
+    cluster_commands,      policy_commands,        renewal_commands,       scheduled_commands,
+    emoji_commands,        channel_names_commands, mail_commands,          groups_commands,
+    organization_commands, notifications_commands, second_factor_commands, apps_commands,
+    slack_commands,        ticket_commands,        interaction_commands,   app_features_commands,
+    views_commands,        streams_commands,       assistants_commands,    retention_commands,
+    holds_commands,        provisioning_commands,  activity_commands,      export_commands,
+    end_users_commands,    metadata_commands,      calls_commands,         NULL,
 };
 
 const struct command_type *command_type_find(unsigned number)

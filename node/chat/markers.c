@@ -46,4 +46,6 @@ void markers_take(struct chat *chat, uint64_t index, const struct markers *marke
     atomic_store(&chat->has_files, markers->has_files);
     atomic_store(&chat->has_hooks, markers->has_hooks);
     atomic_store(&chat->hooks_index, index);
+    atomic_store(&chat->no_calls_index, 0);
+    atomic_store(&chat->calls_index, index);
 }

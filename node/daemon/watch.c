@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "daemon/daemon_internal.h"
 #include "services/agreement/agreement.h"
+#include "services/calls/calls.h"
 #include "services/cluster/cluster.h"
 #include "services/keyring/keyring.h"
 #include "services/provisioning/provisioning.h"
@@ -89,4 +90,5 @@ void daemon_watch_node(struct daemon *daemon, uint64_t now_ns)
     cluster_erase_if_due(daemon->dispatch, now_ns);
     keyring_exchange(daemon->dispatch, now_ns);
     provisioning_exchange(daemon->dispatch, now_ns);
+    calls_tidy_if_due(daemon->dispatch, now_ns);
 }

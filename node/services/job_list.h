@@ -7,6 +7,7 @@
 
 /* Each ends with NULL. */
 extern const struct leader_job *const attention_jobs[];
+extern const struct leader_job *const calls_jobs[];
 extern const struct leader_job *const channels_jobs[];
 extern const struct leader_job *const cluster_jobs[];
 extern const struct leader_job *const files_jobs[];

@@ -3,6 +3,7 @@
 #include "chat/assistants/apply_threads.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/attention/mention_list.h"
+#include "chat/calls/apply_call.h"
 #include "chat/groups/apply_groups.h"
 #include "chat/guests/apply_contacts.h"
 #include "chat/messages/apply_message.h"
@@ -331,6 +332,7 @@ int attention_note_deletion(struct chat *chat, struct overlay_channel *channel,
     struct recipients recipients;
     (void)pins_set(&at, target->sequence, NULL);
     assistants_note_deletion(&at, target->sequence);
+    calls_note_deletion(&records, at.life, target);
     RECORDS_GET(&records, &recipients, recipients_record, at.life, target->sequence);
     if (records.rc == 0 && recipients.author.size > 0) {
         const struct recipients deleted = {.root = recipients.root, .flags = RECIPIENTS_DELETED};

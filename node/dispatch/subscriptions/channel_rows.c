@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/unconst.h"
+#include "chat/calls/call_queries.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/messages/records.h"
 #include "chat/metadata/metadata_map.h"
@@ -231,12 +232,30 @@ int channel_row_load(struct chat *chat, const struct channel_info *info,
     return rc == 0 ? channel_row_load_from(chat, info, buf_bytes(&record), viewer, out) : rc;
 }
 
+/* Leaves `out` as it is if there is no call. End users take no part in calls. */
+static int find_call_version(struct chat *chat, const struct channel_info *info,
+                             const struct channel_viewer *viewer, uint64_t *out)
+{
+    if (!chat_may_have_calls(chat) ||
+        (viewer != NULL && principal_is_end_user(viewer->view->principal))) {
+        return 0;
+    }
+    SCOPED(buf) memory = {};
+    struct running_call call;
+    const int rc = chat_find_running_call(chat, channel_info_life(info), &memory, &call);
+    if (rc == 0) {
+        *out = call.version;
+    }
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
 int channel_row_load_from(struct chat *chat, const struct channel_info *info, struct bytes record,
                           const struct channel_viewer *viewer, struct channel_row *out)
 {
     int64_t last_unix_ms = 0;
-    int rc = 0;
-    if (info->is_direct && info->last_sequence > 0) {
+    uint64_t call_version = 0;
+    int rc = find_call_version(chat, info, viewer, &call_version);
+    if (rc == 0 && info->is_direct && info->last_sequence > 0) {
         rc = chat_find_channel_time(chat, bytes_of_text(info->id), &last_unix_ms);
     }
     if (rc == 0) {
@@ -254,6 +273,10 @@ int channel_row_load_from(struct chat *chat, const struct channel_info *info, st
     if (last_unix_ms != 0) {
         out->channel.activity_case = RAFTOGRAM__V1__CHANNEL__ACTIVITY_LAST_UNIX_MS;
         out->channel.last_unix_ms = last_unix_ms;
+    }
+    if (call_version != 0) {
+        out->channel.call_case = RAFTOGRAM__V1__CHANNEL__CALL_CALL_VERSION;
+        out->channel.call_version = call_version;
     }
     return 0;
 }

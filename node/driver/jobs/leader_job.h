@@ -10,8 +10,18 @@
 #include "driver/jobs/job_health.h"
 #include "driver/node.h"
 
+struct call_participant;
+struct channel_info;
 struct scheduled;
 struct scheduled_claims;
+
+struct call_review {
+    uint64_t life;
+    const struct channel_info *channel;
+    const struct call_participant *participant;
+    uint64_t since_ns; /* silence before this time does not count */
+    uint64_t now_ns;
+};
 
 /* What jobs need of the configuration, beside the node's status. */
 struct job_settings {
@@ -19,6 +29,8 @@ struct job_settings {
     /* Says what the current roles grant the author of a message. Errors: ERR_NOMEM. */
     int (*find_claims)(void *context, const struct scheduled *scheduled,
                        struct scheduled_claims *out);
+    /* Decides about a participant of a call. NULL: all may stay. Errors: those of the store. */
+    int (*review_participant)(void *context, const struct call_review *review, bool *may_stay);
     void *context;
 };
 

@@ -6,6 +6,23 @@
 
 extern const struct service calls_service;
 
+struct call_review;
+
+/* True if calls.enabled is on, and the upgrade is finalized. Any thread. */
+bool calls_are_available(const struct dispatch *dispatch);
+
+/* ---- for the daemon ---- */
+
+/* These three do not block. Sends the relay's settings on a stream that has just come up. */
+void calls_greet(struct dispatch *dispatch, int member);
+/* Returns false for a note that is about something else. */
+bool calls_take_note(struct dispatch *dispatch, int from, struct bytes note);
+/* Called a few times a second, by one thread. */
+void calls_tidy_if_due(struct dispatch *dispatch, uint64_t now_ns);
+/* For job_settings, with dispatch as context. */
+[[nodiscard]] int calls_review_participant(void *context, const struct call_review *review,
+                                           bool *may_stay);
+
 /* ---- for the relay. Any thread ---- */
 
 #define CALLS_USERNAME_BYTES_MAX 128
@@ -22,8 +39,8 @@ struct calls_grant {
     size_t password_count;
 };
 
-/* Looks a username up in this node's memory. False: it is malformed, its place in the call has
- * ended, or this node has not applied the join yet. */
+/* Looks a username up, which reads one record of this node's state. False: it is malformed, its
+ * place in the call has ended, or this node has not applied the join yet. */
 [[nodiscard]] bool calls_find_grant(struct dispatch *dispatch, struct bytes username,
                                     struct calls_grant *out);
 

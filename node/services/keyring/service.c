@@ -1,6 +1,6 @@
 /* Keeps the keys in the file `keyring`, and sends them to all members in a note: when they connect,
  * after a change, and again every few seconds, because notes may be lost. Without accounts
- * nothing is sealed, so nothing is saved or sent. */
+ * only the credentials of calls are sealed, which need no file. */
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/log.h"
@@ -44,9 +44,14 @@ static uint32_t other_members(const struct dispatch *dispatch)
 
 /* ---- exchanging ---- */
 
+static bool is_used(const struct dispatch *dispatch)
+{
+    return dispatch_has_accounts(dispatch) || dispatch->options.calls.is_enabled;
+}
+
 void keyring_greet(struct dispatch *dispatch, int member)
 {
-    if (dispatch_has_accounts(dispatch)) {
+    if (is_used(dispatch)) {
         struct keyring ring;
         uint8_t memory[KEYRING_BYTES_MAX];
         keyring_get(dispatch, &ring);
@@ -85,16 +90,17 @@ static void save(struct dispatch *dispatch, struct keyring_state *state)
 
 void keyring_exchange(struct dispatch *dispatch, uint64_t now_ns)
 {
-    if (!dispatch_has_accounts(dispatch)) {
+    if (!is_used(dispatch)) {
         return;
     }
+    const bool has_file = dispatch_has_accounts(dispatch);
     struct keyring_state *state = lock_state(dispatch);
     if (now_ns < state->due_ns) {
         pthread_mutex_unlock(&state->lock);
         return;
     }
-    const bool needs_save = state->is_unsaved || state->has_save_failed;
-    state->is_unsaved = false;
+    const bool needs_save = has_file && (state->is_unsaved || state->has_save_failed);
+    state->is_unsaved &= !has_file;
     state->due_ns = now_ns + REPEAT_NS;
     pthread_mutex_unlock(&state->lock);
     const uint32_t members = other_members(dispatch);

@@ -8,6 +8,7 @@
 #include "dispatch/command_rows.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/accounts/accounts.h"
+#include "services/calls/calls.h"
 #include "services/organization/links.h"
 #include "services/organization/organization.h"
 
@@ -33,6 +34,10 @@ static void respond(struct work *work, const struct organization *organization,
     response.name = arena_text(&work->arena, organization->name);
     response.logo_url = write_url(&work->arena, organization->logo_version);
     links_fill(links, &work->arena, &response);
+    if (work->has_login && calls_are_available(work->dispatch)) {
+        response.calls_case = RAFTOGRAM__V1__ORGANIZATION_RESPONSE__CALLS_HAS_CALLS;
+        response.has_calls = true;
+    }
     dispatch_finish_work(work, &response.base);
 }
 
