@@ -2,6 +2,7 @@
 #include "base/errors.h"
 #include "base/log.h"
 #include "http_internal.h"
+#include "relay/relay.h"
 
 #include <sched.h>
 #include <stdio.h>
@@ -86,6 +87,7 @@ static int listen_at(struct http_frontend *frontend, const struct net_listener_o
 static void free_frontend(struct http_frontend *frontend)
 {
     net_port_destroy(frontend->port);
+    frontend_relay_stop(frontend->relay);
     ws_service_finish(&frontend->ws);
     free(frontend);
 }
@@ -120,6 +122,10 @@ static int start(const struct frontend_options *options, void **out, char *error
         rc = listen_at(frontend, &redirects, "http.redirect_bind_addr", error, error_size);
     }
     if (rc == 0) {
+        rc = frontend_relay_start(&frontend->options, frontend->port, &frontend->relay, error,
+                                  error_size);
+    }
+    if (rc == 0) {
         rc = net_port_start(frontend->port);
     }
     if (rc != 0) {
@@ -151,12 +157,14 @@ static void close_frontend(void *instance)
         frontend->phase = HTTP_CLOSING;
     }
     net_port_close(frontend->port);
+    frontend_relay_close(frontend->relay);
 }
 
 static void stop(void *instance, uint32_t grace_ms)
 {
     struct http_frontend *frontend = instance;
     frontend->phase = HTTP_STOPPING;
+    frontend_relay_close(frontend->relay);
     net_port_stop(frontend->port, grace_ms);
     ws_service_unwatch(&frontend->ws);
     dispatch_remove_metrics(frontend->dispatch, &frontend->metrics);

@@ -45,6 +45,7 @@ struct http_frontend {
     struct ws_service ws;
     struct mcp_service mcp;
     struct slack_service slack;
+    struct relay *relay; /* NULL: none */
     struct metric_source metrics;
     _Atomic enum http_phase phase;
     atomic_uint_fast64_t process_start_s; /* since 1970; constant after the first read */

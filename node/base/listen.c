@@ -102,20 +102,22 @@ int listen_resolve(const char *text, struct listen_addresses *out, struct listen
 
 int listen_open(const struct listen_address *address, int backlog, int *out)
 {
-    int fd = socket(address->address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    const int type = backlog == LISTEN_UDP ? SOCK_DGRAM : SOCK_STREAM;
+    int fd = socket(address->address.ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
         return errno;
     }
-    /* Not SO_REUSEPORT, with which two processes would silently share the port. */
+    /* Not SO_REUSEPORT, with which two processes would silently share the port. For UDP,
+     * SO_REUSEADDR has that effect too. */
     const int on = 1;
     const int off = 0;
-    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, type == SOCK_STREAM ? &on : &off, sizeof(on));
     if (address->address.ss_family == AF_INET6) {
         /* [::] means every interface of both families, whatever the system's default is. */
         (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
     }
     if (bind(fd, (const struct sockaddr *)&address->address, address->size) != 0 ||
-        listen(fd, backlog) != 0) {
+        (type == SOCK_STREAM && listen(fd, backlog) != 0)) {
         int number = errno;
         close(fd);
         return number;

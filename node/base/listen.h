@@ -11,6 +11,7 @@
 
 #define LISTEN_ADDRESSES_MAX 8
 #define LISTEN_BACKLOG 65535 /* the kernel lowers it to net.core.somaxconn */
+#define LISTEN_UDP (-1)      /* in place of a backlog: the socket is for datagrams */
 #define LISTEN_REASON_BYTES_MAX 160
 
 struct listen_address {

@@ -1,8 +1,31 @@
 /* The state of a connection, and the loop's lists that follow from it. */
 #include "net/net_internal.h"
 
+#include <stdlib.h>
+
 /* Input that the protocol has left is read on up to this size, to notice the client's end. */
 #define PAUSED_BYTES_MAX 4096
+
+struct net_connection *net_connection_create(const struct net_listener *listener,
+                                             const struct net_peer *peer, uint32_t address_hash)
+{
+    struct net_connection *connection = calloc(1, sizeof(*connection));
+    if (connection == NULL) {
+        return NULL;
+    }
+    net_port_hold(listener->port);
+    connection->listener = listener;
+    connection->peer = *peer;
+    connection->address_hash = address_hash;
+    connection->is_idle = true;
+    list_init(&connection->dirty_link);
+    list_init(&connection->unread_link);
+    list_init(&connection->blocked_link);
+    list_init(&connection->lifted_link);
+    list_init(&connection->eviction_link);
+    atomic_fetch_add(&listener->port->connection_count, 1);
+    return connection;
+}
 
 void net_attach(struct net_connection *connection, const struct net_protocol *protocol, void *state)
 {

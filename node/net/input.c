@@ -107,6 +107,22 @@ static size_t read_limit(const struct net_connection *connection)
     return connection->is_finishing ? NET_READ_BYTES_MAX : connection->protocol->read_bytes;
 }
 
+/* Returns true if these are the connection's first bytes, and make it leave for another port. */
+static bool divert(struct net_connection *connection, struct bytes bytes)
+{
+    if (!connection->may_divert) {
+        return false;
+    }
+    connection->may_divert = false;
+    if (!connection->loop->port->should_divert(bytes)) {
+        return false;
+    }
+    keep(connection, bytes.data, bytes.size);
+    connection->is_diverted = !connection->is_closed;
+    net_close(connection);
+    return true;
+}
+
 /* Returns how many bytes it has read. */
 static size_t read_some(struct net_connection *connection, size_t size)
 {
@@ -117,6 +133,8 @@ static size_t read_some(struct net_connection *connection, size_t size)
         if (loop->now_ns < connection->linger_end_ns) {
             net_set_deadline(connection, loop->now_ns + NET_LINGER_NS);
         }
+    } else if (count > 0 && divert(connection, (struct bytes){loop->scratch, (size_t)count})) {
+        return 0;
     } else if (count > 0) {
         size_t taken =
             connection->input.size == 0 ? offer(connection, loop->scratch, (size_t)count) : 0;

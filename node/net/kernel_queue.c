@@ -12,6 +12,8 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
+#define SHORT_QUEUE_BYTES 4096
+
 /* 0: the system's default, which is usually the socket's buffer. */
 static void set_limit(int fd, int bytes)
 {
@@ -30,11 +32,17 @@ void net_limit_kernel_queue(const struct net_port *port, int fd)
     }
 }
 
+void net_keep_queue_short(struct net_connection *connection)
+{
+    connection->has_short_queue = true;
+    set_limit(connection->watcher.fd, SHORT_QUEUE_BYTES);
+}
+
 bool net_lift_kernel_limit(struct net_connection *connection)
 {
     struct net_loop *loop = connection->loop;
-    if (!has_limit(loop->port) || !list_is_empty(&connection->lifted_link) ||
-        loop->lifted_count == NET_LIFTED_MAX) {
+    if (!has_limit(loop->port) || connection->has_short_queue ||
+        !list_is_empty(&connection->lifted_link) || loop->lifted_count == NET_LIFTED_MAX) {
         return false;
     }
     list_push_back(&loop->lifted, &connection->lifted_link);

@@ -2,6 +2,7 @@
 #include "net/net_internal.h"
 
 #include <stdlib.h>
+#include <sys/epoll.h>
 #include <unistd.h>
 
 static void on_socket(struct ev_loop *ev, ev_io *watcher, int events)
@@ -66,6 +67,7 @@ static void adopt(struct net_connection *connection)
     if (connection->protocol == NULL) {
         net_close(connection);
     }
+    net_resume(connection); /* one that was diverted brings input */
     net_watch(connection);
     obey(connection, loop->is_drained);
 }
@@ -111,11 +113,48 @@ void net_settle(struct net_loop *loop)
     }
 }
 
+/* libev leaves a stopped watcher's socket in its epoll set until the next event, and rebuilds the
+ * whole set if another thread has just closed it. Only an embed watcher reveals that set. */
+static void remove_from_epoll(struct ev_loop *ev, int fd)
+{
+    ev_embed embed;
+    ev_embed_init(&embed, NULL, ev);
+    ev_embed_start(ev, &embed);
+    ev_embed_stop(ev, &embed);
+    (void)epoll_ctl(embed.io.fd, EPOLL_CTL_DEL, fd, NULL);
+}
+
+/* Gives the socket, TLS and input to a new connection of the target port. False: no memory. */
+static bool pass_on(struct net_connection *connection)
+{
+    const struct net_listener *diversion = &connection->loop->port->diversion;
+    struct net_connection *heir =
+        net_connection_create(diversion, &connection->peer, connection->address_hash);
+    if (heir == NULL) {
+        return false;
+    }
+    remove_from_epoll(connection->loop->ev, connection->watcher.fd);
+    heir->loop = diversion->port->loops;
+    heir->watcher.fd = connection->watcher.fd;
+    heir->born_ns = connection->born_ns;
+    heir->is_short = connection->is_short;
+    heir->input = connection->input;
+    heir->tls = connection->tls;
+    connection->input = (struct buf){0};
+    connection->tls = NULL;
+    if (heir->tls != NULL) {
+        tls_connection_move(heir->tls, heir->loop->tls);
+    }
+    (void)net_eviction_enter(heir);
+    return true;
+}
+
 static void destroy(struct net_connection *connection)
 {
     struct net_port *port = connection->loop->port;
     net_restore_kernel_limit(connection);
     net_drop_output(connection);
+    const bool is_passed_on = connection->is_diverted && pass_on(connection);
     net_drop_input(connection);
     net_attribute_input(connection, 0);
     if (connection->protocol != NULL) {
@@ -126,7 +165,9 @@ static void destroy(struct net_connection *connection)
         tls_connection_destroy(connection->tls);
     }
     atomic_fetch_sub(&port->connection_count, 1);
-    close(connection->watcher.fd);
+    if (!is_passed_on) {
+        close(connection->watcher.fd);
+    }
     list_remove(&connection->link);
     free(connection);
     net_port_release(port);

@@ -10,7 +10,6 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -62,12 +61,12 @@ static uint32_t welcome(const struct net_listener *listener, int fd,
     peer.is_local = client_address_write(from, peer.address);
     uint32_t hash = (uint32_t)table_hash(peer.address, strlen(peer.address));
     bool is_refused = listener->is_tls && begins_too_many_handshakes(port, hash);
-    struct net_connection *connection = is_refused ? NULL : calloc(1, sizeof(*connection));
+    struct net_connection *connection =
+        is_refused ? NULL : net_connection_create(listener, &peer, hash);
     if (connection == NULL) {
         close(fd);
         return 0;
     }
-    net_port_hold(port);
     const int on = 1;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     net_limit_kernel_queue(port, fd);
@@ -78,17 +77,8 @@ static uint32_t welcome(const struct net_listener *listener, int fd,
         connection->is_short = accept_is_short(fd, ACCEPT_KEPT_BY_CLIENTS);
     }
     connection->watcher.fd = fd;
-    connection->listener = listener;
-    connection->peer = peer;
-    connection->address_hash = hash;
     connection->born_ns = port->loops[0].now_ns;
-    connection->is_idle = true;
-    list_init(&connection->dirty_link);
-    list_init(&connection->unread_link);
-    list_init(&connection->blocked_link);
-    list_init(&connection->lifted_link);
-    list_init(&connection->eviction_link);
-    atomic_fetch_add(&port->connection_count, 1);
+    connection->may_divert = port->should_divert != NULL && !listener->is_plain;
     if (!net_eviction_enter(connection)) {
         return 1;
     }
@@ -119,6 +109,14 @@ static void on_listener(struct ev_loop *ev, ev_io *watcher, int events)
     }
 }
 
+void net_port_divert(struct net_port *port, bool (*test)(struct bytes first),
+                     struct net_port *target,
+                     void (*open)(void *context, struct net_connection *connection))
+{
+    port->should_divert = test;
+    port->diversion = (struct net_listener){.port = target, .open = open};
+}
+
 int net_port_listen(struct net_port *port, const struct net_listener_options *options,
                     struct listen_fault *fault, int *number)
 {
@@ -132,6 +130,7 @@ int net_port_listen(struct net_port *port, const struct net_listener_options *op
         struct net_listener *listener = &port->listeners[port->listener_count++];
         listener->port = port;
         listener->is_tls = port->options.tls != NULL && !options->is_plain;
+        listener->is_plain = options->is_plain;
         listener->open = options->open;
         ev_io_init(&listener->watcher, on_listener, sockets.list[i], EV_READ);
         ev_io_start(port->loops[0].ev, &listener->watcher);

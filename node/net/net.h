@@ -133,6 +133,10 @@ void net_lend(struct net_connection *connection, struct bytes bytes);
  * sends this way causes no further `writable`. */
 bool net_flush(struct net_connection *connection);
 size_t net_unsent(const struct net_connection *connection);
+/* For how long there has been unsent output. */
+uint64_t net_queued_ns(const struct net_connection *connection);
+/* For real-time data: keeps little unsent output in the kernel, where it cannot be seen. */
+void net_keep_queue_short(struct net_connection *connection);
 /* True if the client has received all output, also what the kernel has taken. A system call. */
 bool net_is_drained(const struct net_connection *connection);
 /* Tells a slow client from a dead one, since a ping may be queued behind megabytes. True if output
@@ -215,6 +219,13 @@ struct net_listener_options {
  * Errors: those of listen_sockets_open(). */
 [[nodiscard]] int net_port_listen(struct net_port *port, const struct net_listener_options *options,
                                   struct listen_fault *fault, int *number);
+/* Moves each connection whose first bytes, after TLS, pass `test` to the first loop of `target`.
+ * There `open` gets it, with the target's context, and the bytes are offered again. Listeners with
+ * `is_plain` are exempt. Before net_port_start(). Both ports have the same TLS and memory, and the
+ * target stops last. */
+void net_port_divert(struct net_port *port, bool (*test)(struct bytes first),
+                     struct net_port *target,
+                     void (*open)(void *context, struct net_connection *connection));
 /* Starts the threads. Errors: ERR_NOMEM. */
 [[nodiscard]] int net_port_start(struct net_port *port);
 struct net_loop *net_port_loop(struct net_port *port, size_t index);

@@ -22,6 +22,7 @@ struct net_listener {
     ev_io watcher;
     struct net_port *port;
     bool is_tls;
+    bool is_plain; /* as in its options */
     void (*open)(void *context, struct net_connection *connection);
 };
 
@@ -47,6 +48,9 @@ struct net_connection {
     bool is_finishing;
     bool is_muted; /* its sending side is shut down */
     bool is_closed;
+    bool may_divert;  /* its first bytes have not come yet */
+    bool is_diverted; /* closed here, to continue on another port */
+    bool has_short_queue;
     bool is_warned;   /* its time in the reserve is over */
     struct buf input; /* what the protocol has left */
     struct net_chunk *first;
@@ -124,8 +128,10 @@ struct net_port {
     atomic_size_t holds; /* each connection has one, and the listeners have one together */
     atomic_bool is_closing;
     atomic_bool is_hanging_up;
-    atomic_bool is_stopping; /* all connections are closed */
-    atomic_bool is_over;     /* the threads end */
+    atomic_bool is_stopping;                   /* all connections are closed */
+    atomic_bool is_over;                       /* the threads end */
+    bool (*should_divert)(struct bytes first); /* of net_port_divert(); may be NULL */
+    struct net_listener diversion;             /* of the target, without a socket */
     /* The first loop's. */
     struct net_listener listeners[NET_LISTENERS_MAX];
     size_t listener_count;
@@ -173,6 +179,9 @@ void net_eviction_tick(struct net_loop *loop);
 
 /* ---- connection.c ---- */
 
+/* Returns a connection that has no loop yet, and holds its port; NULL without memory. */
+struct net_connection *net_connection_create(const struct net_listener *listener,
+                                             const struct net_peer *peer, uint32_t address_hash);
 /* Polls for what the connection waits for. */
 void net_watch(struct net_connection *connection);
 bool net_wants_input(const struct net_connection *connection);

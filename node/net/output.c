@@ -113,6 +113,11 @@ size_t net_unsent(const struct net_connection *connection)
     return connection->unsent_bytes;
 }
 
+uint64_t net_queued_ns(const struct net_connection *connection)
+{
+    return connection->first != NULL ? connection->loop->now_ns - connection->queued_ns : 0;
+}
+
 static void note_sent(struct net_connection *connection, size_t count)
 {
     connection->unsent_bytes -= count;

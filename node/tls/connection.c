@@ -288,6 +288,14 @@ struct tls_connection *tls_connection_create(struct tls_port *port, int fd)
     return connection;
 }
 
+void tls_connection_move(struct tls_connection *connection, struct tls_port *port)
+{
+    connection->port->bulk_count -= connection->is_bulk;
+    connection->is_bulk = false;
+    connection->port = port;
+    SSL_set_app_data(connection->ssl, &port->protocol);
+}
+
 void tls_connection_destroy(struct tls_connection *connection)
 {
     if (connection != NULL) {

@@ -67,7 +67,7 @@ static bool use_cas(SSL_CTX *context, const struct tls_material *material)
 static int select_protocol(SSL *ssl, const unsigned char **out, unsigned char *out_size,
                            const unsigned char *in, unsigned in_size, void *context)
 {
-    static const char *const lists[] = {[TLS_HTTP1] = "\x08http/1.1\x08http/1.0",
+    static const char *const lists[] = {[TLS_HTTP1] = "\x08http/1.1\x08http/1.0\x09stun.turn",
                                         [TLS_HTTP2] = "\x02h2",
                                         [TLS_NODES] = "\x02h2",
                                         [TLS_IRC] = "\x03irc"};

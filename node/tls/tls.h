@@ -82,7 +82,7 @@ struct tls_counts tls_count_handshakes(struct tls *tls);
 /* ---- connections ---- */
 
 enum tls_protocol {
-    TLS_HTTP1, /* ALPN http/1.1 or http/1.0 */
+    TLS_HTTP1, /* ALPN http/1.1, http/1.0, or stun.turn for the relay on that port */
     TLS_HTTP2, /* ALPN h2 */
     TLS_NODES, /* the same, of other nodes: the caller may serve plain ones */
     TLS_IRC,   /* ALPN irc; a plain client is hung up on */
@@ -106,6 +106,8 @@ struct tls_client {
 
 /* `fd` is a connected, non-blocking socket, which stays the caller's. */
 struct tls_connection *tls_connection_create(struct tls_port *port, int fd);
+/* Hands an open connection over to another port. Call it on the thread of its present one. */
+void tls_connection_move(struct tls_connection *connection, struct tls_port *port);
 /* Sends nothing and leaves the socket alone, which may be closed already. Accepts NULL. */
 void tls_connection_destroy(struct tls_connection *connection);
 /* Returns as recv(2): bytes, 0 at the end, or -1 with errno (EAGAIN: nothing yet). */

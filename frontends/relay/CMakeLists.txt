@@ -1,0 +1,3 @@
+raftogram_module(frontend_relay DEPS services dispatch net base LIBS crypto)
+target_include_directories(raftogram_frontend_relay PUBLIC ${CMAKE_SOURCE_DIR}/frontends)
+target_compile_definitions(raftogram_frontend_relay PUBLIC RAFTOGRAM_FRONTEND_RELAY)
