@@ -160,6 +160,7 @@ struct team_walk {
     chat_value_fn each;
     void *context;
     size_t left;
+    struct record_key from;
     bool has_met_end_user;
 };
 
@@ -167,7 +168,10 @@ static int visit_team(void *context, struct bytes key, struct bytes value)
 {
     struct team_walk *walk = context;
     struct key_parts parts;
-    if (record_key_parse(&account_record, key, &parts) && end_user_is_id(parts.person)) {
+    struct account account;
+    if (record_key_parse(&account_record, key, &parts) && end_user_is_id(parts.person) &&
+        RECORD_DECODE(account_record, value, &account) == 0 && account_is_end_user(&account)) {
+        walk->from = end_user_key_after_block(parts.person);
         walk->has_met_end_user = true;
         return ERR_BUSY;
     }
@@ -179,14 +183,14 @@ int chat_walk_team(struct chat *chat, struct bytes prefix, struct bytes after, s
                    chat_value_fn each, void *context)
 {
     const struct record_key accounts = RECORD_KEY(account_record, prefix);
-    struct record_key from = RECORD_KEY(account_record, after);
-    struct team_walk walk = {each, context, limit, false};
-    const int rc = chat_walk_records(chat, &from, accounts, limit, visit_team, &walk);
-    if (!walk.has_met_end_user) {
-        return rc;
-    }
-    from = RECORD_KEY(account_record, bytes_of_text(END_USER_IDS_END));
-    return chat_walk_records(chat, &from, accounts, walk.left, each, context);
+    struct team_walk walk = {each, context, limit, RECORD_KEY(account_record, after), false};
+    int rc;
+    do {
+        const struct record_key from = walk.from;
+        walk.has_met_end_user = false;
+        rc = chat_walk_records(chat, &from, accounts, walk.left, visit_team, &walk);
+    } while (walk.has_met_end_user);
+    return rc;
 }
 
 /* The ids at the ends of a range of keys. */

@@ -150,8 +150,8 @@ static bool loses_last_admin(struct record_access *records, struct bytes admin_r
             .chat = records->chat, .index = records->index, .now_ms = records->now_ms};
         has_more = records_next(&one, RECORD_PREFIX(account_record), &key, NULL);
         const bool is_found = has_more && records_find_value(&one, &account_record, &account, key);
-        if (is_found && account_is_end_user(&account)) {
-            key = RECORD_KEY(account_record, bytes_of_text(END_USER_IDS_END));
+        if (is_found && account_is_end_user(&account) && end_user_is_id(account.id)) {
+            key = end_user_key_after_block(account.id);
         } else if (is_found && is_admin(&account, admin_roles)) {
             survey_admin(&one, &account, &survey);
         }

@@ -63,19 +63,41 @@ static bool is_private_member(struct record_access *records, struct bytes subjec
                         NULL);
 }
 
-static enum command_outcome create(struct record_access *records,
-                                   const struct end_user_change *change, struct account *account)
+/* Moves a new id into the block of the other end users. The first one keeps its random block.
+ * Returns false if an ordinary account is in that. */
+static bool place_in_block(struct record_access *records, char id[END_USER_ID_BYTES])
 {
+    const struct record_key end_users = RECORD_PREFIX(end_user_record);
+    struct record_key key = {0};
+    if (records_next(records, end_users, &key, NULL)) {
+        memcpy(id, key.data + end_users.size, END_USER_BLOCK_BYTES);
+        return true;
+    }
+    const struct bytes block = {id, END_USER_BLOCK_BYTES};
+    struct account first;
+    key = (struct record_key){0};
+    return !records_next(records, RECORD_KEY(account_record, block), &key, NULL) ||
+           (records_find_value(records, &account_record, &first, key) &&
+            account_is_end_user(&first));
+}
+
+/* `memory` holds the account's id. */
+static enum command_outcome create(struct record_access *records,
+                                   const struct end_user_change *change, struct account *account,
+                                   char memory[END_USER_ID_BYTES])
+{
+    const struct bytes id = {memcpy(memory, change->new_id.data, END_USER_ID_BYTES),
+                             END_USER_ID_BYTES};
     if (records_get_account(records, change->subject, account) ||
-        is_private_member(records, change->subject) ||
-        records_get_account(records, change->new_id, account)) {
+        is_private_member(records, change->subject) || !place_in_block(records, memory) ||
+        records_get_account(records, id, account)) {
         return COMMAND_USER_EXISTS;
     }
     if (change->operation == END_USER_ENROL &&
         records_get_standing(records, change->subject).is_disabled != 0) {
         return COMMAND_USER_DISABLED;
     }
-    *account = (struct account){.id = change->new_id,
+    *account = (struct account){.id = id,
                                 .name = change->name,
                                 .password_index = records->index,
                                 .flags = ACCOUNT_IS_GUEST | ACCOUNT_IS_END_USER};
@@ -120,11 +142,12 @@ int apply_end_user(struct chat *chat, const struct command *command, struct comm
     struct record_access records = {
         .chat = chat, .index = apply_index(chat), .now_ms = (uint64_t)command->timestamp_ms};
     struct account account;
+    char new_id[END_USER_ID_BYTES];
     SCOPED(buf) metadata = {};
     const struct bytes id = records_get(&records, key_of_subject(change.subject));
     out->outcome = records_get_account(&records, id, &account)
                        ? COMMAND_OK
-                       : create(&records, &change, &account);
+                       : create(&records, &change, &account, new_id);
     if (out->outcome == COMMAND_OK && change.operation == END_USER_SET) {
         out->outcome = update(&records, &change, &account, &metadata);
     }

@@ -1,6 +1,7 @@
 /* The ids of end users, and the codec of their command. */
 #include "chat/end_users/end_user.h"
 
+#include "base/check.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "chat/command.h"
@@ -19,6 +20,15 @@ bool end_user_is_id(struct bytes id)
         }
     }
     return true;
+}
+
+struct record_key end_user_key_after_block(struct bytes id)
+{
+    char end[END_USER_BLOCK_BYTES + 1] = {[END_USER_BLOCK_BYTES] = '~'};
+    CHECK(id.size >= END_USER_BLOCK_BYTES);
+    memcpy(end, id.data, END_USER_BLOCK_BYTES);
+    const struct bytes after = {end, sizeof(end)};
+    return RECORD_KEY(account_record, after);
 }
 
 void end_user_make_id(const uint8_t random[END_USER_ID_RANDOM_BYTES],

@@ -1,8 +1,11 @@
 /* End users: the accounts of an application's own users, who log in only with its JWTs.
  *
- * An end user is a guest without public channels. Their ids share a prefix that no other new
- * account may have, so a walk over the team skips all of them in one step. They are in no index of
- * names. An erased one keeps ACCOUNT_IS_END_USER. */
+ * An end user is a guest without public channels. They are in no index of names. An erased one
+ * keeps ACCOUNT_IS_END_USER.
+ *
+ * No other new account may have the prefix of their ids, but one from before format 14 may. So they
+ * also share the first digits, chosen such that no other id begins with them. A walk over the team
+ * skips that block of ids in one step. */
 #ifndef RAFTOGRAM_CHAT_END_USER_H
 #define RAFTOGRAM_CHAT_END_USER_H
 
@@ -14,15 +17,17 @@
 #define END_USER_ID_PREFIX "eu--"
 #define END_USER_ID_RANDOM_BYTES 12
 #define END_USER_ID_BYTES (sizeof(END_USER_ID_PREFIX) - 1 + 2 * (size_t)END_USER_ID_RANDOM_BYTES)
-#define END_USER_IDS_END END_USER_ID_PREFIX "~" /* sorts right after all of them */
+#define END_USER_BLOCK_BYTES (sizeof(END_USER_ID_PREFIX) - 1 + 6)
 
 static inline bool end_user_has_prefix(struct bytes id)
 {
     return bytes_has_prefix(id, bytes_of_text(END_USER_ID_PREFIX));
 }
 
-/* True for the form of an end user's id. It needs no look-up, so a node that lags agrees. */
+/* True for the form of an end user's id. Only ACCOUNT_IS_END_USER proves that it is one. */
 bool end_user_is_id(struct bytes id);
+/* Returns a key of account_record that sorts right after the block of this end user's id. */
+struct record_key end_user_key_after_block(struct bytes id);
 /* Writes a terminated id. */
 void end_user_make_id(const uint8_t random[END_USER_ID_RANDOM_BYTES],
                       char out[END_USER_ID_BYTES + 1]);
@@ -60,7 +65,7 @@ enum end_user_operation {
 struct end_user_change {
     uint64_t operation;
     struct bytes subject;
-    struct bytes new_id;   /* used only if the subject has no end user yet */
+    struct bytes new_id;   /* for a subject without an end user; apply may replace its block */
     struct bytes name;     /* empty: unchanged */
     struct bytes metadata; /* to merge */
 };

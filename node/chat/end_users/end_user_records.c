@@ -21,7 +21,8 @@ static void reconcile_accounts(struct checker *checker)
     CHECKER_EACH (checker, record, account_record, bytes_of_text(END_USER_ID_PREFIX)) {
         struct account account;
         CHECKER_DECODE(account_record, record, &account);
-        if (end_user_is_id(account.id) && !account_is_end_user(&account)) {
+        const bool is_substitute = account.password_index > checker_applied_index(checker);
+        if (is_substitute && end_user_is_id(account.id) && !account_is_end_user(&account)) {
             account.flags &= ~(uint64_t)ACCOUNT_IS_UNCLAIMED;
             account.flags |= ACCOUNT_IS_END_USER;
             account.flags |= (account.flags & ACCOUNT_IS_ERASED) == 0 ? ACCOUNT_IS_GUEST : 0u;
@@ -106,9 +107,11 @@ static uint64_t count_members(struct checker *checker, uint64_t life)
     uint64_t count = 0;
     CHECKER_EACH (checker, record, member_record, life) {
         struct channel_member member;
+        struct account account;
         CHECKER_DECODE(member_record, record, &member);
         count += end_user_is_id(member.subject) &&
-                 checker_has(checker, RECORD_KEY(account_record, member.subject));
+                 CHECKER_FIND(checker, &account, account_record, member.subject) &&
+                 account_is_end_user(&account);
     }
     return count;
 }

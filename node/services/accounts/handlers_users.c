@@ -568,7 +568,7 @@ static bool set_disabled_prepare(struct work *work)
     if (task == NULL || !accounts_take_subject(task, request->user_id)) {
         return false;
     }
-    work->further_right = end_users_rights_over(task->change.user_id);
+    work->further_right = end_users_rights_over(work->dispatch->chat, task->change.user_id);
     task->change.options = request->is_disabled ? ACCOUNT_WITH_DISABLED : 0;
     work->waives_recent_login =
         request->is_disabled || !accounts_has_powerful_roles(work, task->change.user_id);

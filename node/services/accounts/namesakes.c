@@ -6,7 +6,6 @@
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "base/memory.h"
-#include "chat/end_users/end_user.h"
 #include "chat/hash_table.h"
 #include "services/accounts/skeleton.h"
 
@@ -242,8 +241,8 @@ void namesakes_mark(struct namesakes *namesakes, Raftogram__V1__User *const *use
     pthread_mutex_lock(&namesakes->lock);
     update(namesakes);
     for (size_t i = 0; i < count; i++) {
-        users[i]->is_name_shared = !end_user_is_id(bytes_of_text(users[i]->user_id)) &&
-                                   (!namesakes->is_built || is_shared(namesakes, users[i]));
+        users[i]->is_name_shared =
+            !users[i]->is_end_user && (!namesakes->is_built || is_shared(namesakes, users[i]));
     }
     pthread_mutex_unlock(&namesakes->lock);
 }

@@ -14,10 +14,7 @@
 extern const struct service end_users_service;
 
 /* Returns the permissions of which one is needed to disable or erase the subject. */
-static inline uint32_t end_users_rights_over(struct bytes subject)
-{
-    return end_user_is_id(subject) ? END_USERS_RIGHTS : AUTH_USERS;
-}
+uint32_t end_users_rights_over(struct chat *chat, struct bytes subject);
 
 /* The leader's check of that. */
 bool end_users_may_administer(const struct leader_check *leader, struct bytes subject);

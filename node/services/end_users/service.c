@@ -1,5 +1,6 @@
 /* Who sees what of an end user, and the leader's checks. */
 #include "base/errors.h"
+#include "chat/accounts/account_queries.h"
 #include "chat/end_users/end_user_queries.h"
 #include "chat/metadata/metadata_map.h"
 #include "chat/records/record_queries.h"
@@ -52,10 +53,23 @@ int end_users_add_details(struct work *work, Raftogram__V1__User *const *users, 
 
 /* ---- commands ---- */
 
+/* A node that lags may not know a new end user, but it knows every older account of that form. */
+uint32_t end_users_rights_over(struct chat *chat, struct bytes subject)
+{
+    if (!end_user_is_id(subject)) {
+        return AUTH_USERS;
+    }
+    SCOPED(buf) memory = {};
+    struct account account;
+    const int rc = chat_find_account(chat, subject, &memory, &account);
+    const bool is_end_user = rc == 0 ? account_is_end_user(&account) : rc == ERR_NOT_FOUND;
+    return is_end_user ? END_USERS_RIGHTS : AUTH_USERS;
+}
+
 bool end_users_may_administer(const struct leader_check *leader, struct bytes subject)
 {
     return (auth_cluster_rights(leader->rules, leader->principal) &
-            end_users_rights_over(subject)) != 0;
+            end_users_rights_over(leader->dispatch->chat, subject)) != 0;
 }
 
 /* For a first login, the follower has verified the token. */

@@ -74,7 +74,8 @@ static bool erase_prepare(struct work *work)
 {
     const Raftogram__V1__EraseUserRequest *request = (const void *)work->call->request;
     work->start = erase_start;
-    work->further_right = end_users_rights_over(bytes_of_text(request->user_id));
+    work->further_right =
+        end_users_rights_over(work->dispatch->chat, bytes_of_text(request->user_id));
     work->request.may_repeat = true;
     return accounts_check_enabled(work) &&
            (account_is_id(bytes_of_text(request->user_id)) ||

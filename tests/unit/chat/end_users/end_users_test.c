@@ -40,10 +40,15 @@ static void fail_on(void *context, const struct finding *finding)
     fail_msg("%.*s", (int)finding->text.size, (const char *)finding->text.data);
 }
 
+static void finalize(void)
+{
+    DONE(f, ((struct command){.kind = COMMAND_FINALIZE_14, .value = {"\16", 1}}));
+}
+
 static int open_fixture(void **state)
 {
     open_team(f);
-    DONE(f, ((struct command){.kind = COMMAND_FINALIZE_14, .value = {"\16", 1}}));
+    finalize();
     assert_int_equal(change(END_USER_SET, "customer:1", FIRST), COMMAND_OK);
     return 0;
 }
@@ -141,6 +146,30 @@ static void test_an_erasure_leaves_no_hash_of_the_subject_and_reaches_the_disks(
     erased_accounts_finish(&erased);
 }
 
+static void test_older_accounts_with_the_prefix_stay_in_the_team(void **state)
+{
+    static const char *const older[] = {"eu--0", "eu--555555555555555555555555", "eu--sales"};
+    open_team(f);
+    for (unsigned i = 0; i < 3; i++) {
+        ACCEPT(f, invitation("root", SETUP_CODE + 3 + i, 1));
+        ACCEPT(f, registration(SETUP_CODE + 3 + i, older[i], 2 + i));
+    }
+    finalize();
+    assert_int_equal(change(END_USER_SET, "c:1", "eu--555555000000000000000000"),
+                     COMMAND_USER_EXISTS);
+    assert_int_equal(change(END_USER_SET, "c:1", FIRST), COMMAND_OK);
+    assert_int_equal(change(END_USER_SET, "c:2", "eu--555555000000000000000002"), COMMAND_OK);
+
+    SCOPED(buf) ids = {};
+    assert_int_equal(chat_list_accounts(f->chat, (struct bytes){0}, (struct bytes){0}, 9, &ids), 0);
+    assert_true(bytes_equal(buf_bytes(&ids),
+                            LIST("ann\0eu--0\0eu--555555555555555555555555\0eu--sales\0root")));
+    buf_reset(&ids);
+    assert_int_equal(chat_list_end_users(f->chat, (struct bytes){0}, 9, &ids), 0);
+    assert_true(bytes_equal(buf_bytes(&ids), LIST(FIRST "\0" SECOND)));
+    DONE(f, creation(ROOM, LIST("ann\0eu--555555555555555555555555"), 0));
+}
+
 #define END_USER_TEST(test) cmocka_unit_test_setup_teardown(test, open_fixture, check_and_close)
 
 int main(void)
@@ -152,6 +181,8 @@ int main(void)
         END_USER_TEST(test_a_shared_channel_is_found_among_others),
         END_USER_TEST(test_the_team_is_listed_and_followed_without_them),
         END_USER_TEST(test_an_erasure_leaves_no_hash_of_the_subject_and_reaches_the_disks),
+        cmocka_unit_test_teardown(test_older_accounts_with_the_prefix_stay_in_the_team,
+                                  check_and_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
