@@ -8,6 +8,7 @@ import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { runDaemon, until } from '../lib/cluster.mjs';
 import { Command, ctl } from '../lib/ctl.mjs';
 import { chunksIn, whileDamaged } from '../lib/damaged_series.mjs';
+import { APPLICATION_ROLES, addEndUser, endUserToken } from '../lib/end_users.mjs';
 import { upload } from '../lib/files.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
 import { MockProvider } from '../lib/mock_provider.mjs';
@@ -18,7 +19,7 @@ import { enableTotp } from '../lib/totp.mjs';
 const ROLES = `    talker: {channels: {"*": [read, send, create]}, conversations: [create]}
     intern: {channels: {"*": [read, send], "board*": []}}
     boss: {channels: {"*": [read, send, create, moderate, manage]}, conversations: [manage, access], cluster: [users]}
-`;
+${APPLICATION_ROLES}`;
 const NEW_PASSWORD = 'not the stolen one';
 const SINCE = [
   'a subject without an account is blocked',
@@ -52,6 +53,7 @@ const SINCE = [
 
 let team, node, provider, config, out, boss, earlier, middle, plans, solo, board, gone, recoveryCodes, usedCode;
 const people = {};
+const customers = {}; // user ids
 
 const call = (caller, method, request) => team.connect(node, caller, method, request);
 const outcome = (...args) => outcomeOf(call(...args));
@@ -78,6 +80,7 @@ async function admit() {
     people[id] = await team.join(id, ['talker']);
   for (const [id, role] of Object.entries({ dan: 'admin', ian: 'member', una: 'reader', max: 'member' }))
     people[id] = await team.join(id, [role]);
+  for (const name of ['early', 'erased']) customers[name] = (await addEndUser(team, `c:${name}`)).userId;
   await signOn('sam');
   await call(boss, 'CreateUser', { userId: 'val' });
   [usedCode] = (await enableTotp((method, request) => call(people.zoe, method, request))).recoveryCodes;
@@ -107,6 +110,15 @@ async function restrict() {
   await erase('ann', true);
   await erase('kim', false);
   await erase('lou', false);
+  await erase(customers.erased, false);
+  customers.late = (await addEndUser(team, 'c:late')).userId;
+  customers.again = (await addEndUser(team, 'c:erased')).userId;
+  for (const userId of [customers.early, customers.late, customers.again]) {
+    await call(boss, 'SetDisabled', { userId, isDisabled: true });
+    SINCE.push(`${userId} is disabled`);
+  }
+  SINCE.push(`${customers.erased} is erased`);
+  SINCE.sort();
   for (const [userId, role] of Object.entries({ dan: 'member', ian: 'intern', una: 'intern', max: 'admin' }))
     await call(boss, 'SetRoles', { userId, roles: [role] });
   await call(people.pam, 'ChangePassword', { oldPassword: PASSWORD, newPassword: NEW_PASSWORD });
@@ -191,6 +203,10 @@ async function assertAllAreOut() {
   assert.notEqual((await signOn('sam')).userId, 'sam');
   assert.notEqual(await outcome(bearer((await signOn('vic')).token), 'ReadHistory', { channelId: 'a' }), 'OK');
   assert.notEqual(await outcome(subject('blocked', 'talker'), 'WhoAmI'), 'OK');
+  for (const name of ['c:early', 'c:late', 'c:erased']) {
+    for (const token of [bearer(endUserToken(team, name)), subject(name, 'talker')])
+      assert.equal(await outcome(token, 'WhoAmI'), 'UNAUTHENTICATED USER_DISABLED', name);
+  }
   assert.deepEqual((await userOf('dan')).roles, ['member']);
   assert.deepEqual((await userOf('ian')).roles, ['intern']);
   for (const [userId, channelId] of [

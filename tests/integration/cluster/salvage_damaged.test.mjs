@@ -9,6 +9,7 @@ import { afterEach, beforeEach, test } from 'node:test';
 import { bearer, outcomeOf } from '../lib/accounts.mjs';
 import { BUILD, runDaemon, until } from '../lib/cluster.mjs';
 import { base64, textOf } from '../lib/conversations.mjs';
+import { APPLICATION_ROLES, addEndUser, callAsBackend, createRoom } from '../lib/end_users.mjs';
 import { download, sha256, upload } from '../lib/files.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
 import { sharedTeam } from '../lib/shared_team.mjs';
@@ -17,7 +18,8 @@ import { enableTotp, totp } from '../lib/totp.mjs';
 const PAGE_BYTES = 4096;
 const MESSAGES = 2100; // beyond two of a channel's sums
 const ROLES = `    owner: {channels: {"*": [read, send, create, manage, moderate]}, kv: {"*": [read, write]}, conversations: [create]}
-    manager: {conversations: [manage]}\n`;
+    manager: {conversations: [manage]}
+${APPLICATION_ROLES}`;
 const BROKEN = randomBytes(150000);
 
 let healthy; // a copy of the data_dir
@@ -167,6 +169,8 @@ async function populate() {
   ids.answer = { channelId: direct.channelId, sequence: 1 };
   await call('app', 'SendMessage', { channelId: direct.channelId, payload: btoa('At first'), isStreaming: true });
   await call('app', 'AppendStream', { ...ids.answer, text: 'a lost piece' });
+  ids.customer = await addEndUser(team, 'c:1');
+  ids.room = await createRoom(team, [ids.customer.userId]);
   await runImport();
   ids.hook = await call('ann', 'CreateIncomingHook', { channelId: 'general', name: 'ci' });
   for (const [key, value] of [
@@ -426,6 +430,29 @@ test('a damaged account keeps its second factor, and takes a reset invite', asyn
   assert.equal((await call('root', 'GetUsers', { userIds: ['fay'] })).users[0].hasSecondFactor, true);
   await call('root', 'SetDisabled', { userId: 'fay', isDisabled: false });
   await call('root', 'CreateInvite', { userId: 'fay' });
+});
+
+test('the subject of a damaged end user gets a new account, without the channels of the old one', async () => {
+  const { userId, header } = ids.customer;
+  damageRows(31, `\0Vu${userId}`, 2);
+  damageRows(11, '\0Vr', 2);
+  assert.match(await salvage(), /end user.*left out; the subject no longer logs in/);
+  await restore();
+  const { user } = await team.connect(team.node, header, 'WhoAmI');
+  assert.deepEqual([user.isEndUser, user.userId === userId], [true, false]);
+  assert.match(await outcomeOf(team.connect(team.node, header, 'ReadHistory', { channelId: ids.room })), /^NOT_FOUND/);
+  await call('root', 'Verify');
+});
+
+test("an end user's lost account becomes a banned end user, who takes no password", async () => {
+  const { userId, header } = ids.customer;
+  damageRows(31, `\0au${userId}`, 2);
+  await salvage();
+  await restore();
+  assert.equal(await outcome('root', 'CreateInvite', { userId }), 'FAILED_PRECONDITION IS_END_USER');
+  assert.equal(await outcomeOf(team.connect(team.node, header, 'WhoAmI')), 'UNAUTHENTICATED USER_DISABLED');
+  await callAsBackend(team, 'SetDisabled', { userId, isDisabled: false });
+  await team.connect(team.node, header, 'SendMessage', { channelId: ids.room });
 });
 
 test('an emoji with a damaged image is left out with its aliases, and can be added again', async () => {
