@@ -3,7 +3,7 @@
 // notification in silence.
 /* global claimSound, loadTranslation -- sounded.js and languages/worker.js */
 
-/** @typedef {{channelId?: string, sequence?: string, title?: string, body?: string, url?: string, inboxUnread?: number}} Content */
+/** @typedef {{channelId?: string, sequence?: string, title?: string, body?: string, url?: string, inboxUnread?: number, ring?: string}} Content */
 
 const worker = /** @type {any} */ (self); // the type checker knows only the globals of a document
 
@@ -54,7 +54,8 @@ async function countBadge(channelId, sequence, inboxUnread) {
 }
 
 /** @param {Content} content */
-async function showPush({ channelId = '', sequence: digits, title = 'raftogram', body = '', url = '', inboxUnread }) {
+async function showPush(content) {
+  const { channelId = '', sequence: digits, title = 'raftogram', body = '', url = '', inboxUnread, ring } = content;
   const sequence = Number(digits);
   const isThreadOnly = url.includes('/thread/');
   // @ts-expect-error: sounded.js defines it
@@ -62,17 +63,24 @@ async function showPush({ channelId = '', sequence: digits, title = 'raftogram',
   /** @type {{focused: boolean}[]} */
   const tabs = await worker.clients.matchAll({ type: 'window' });
   // A tab that has the focus decides by itself what is worth a sound.
-  const silent = channelId !== '' && (earlierTag !== '' || tabs.some(({ focused }) => focused));
+  const hasFocus = tabs.some(({ focused }) => focused);
+  const silent = channelId !== '' && (earlierTag !== '' || hasFocus || ring === 'answered');
   await worker.showNotice(worker.registration, title, {
     body,
     tag: earlierTag || channelId || '/test',
     silent,
     renotify: !silent,
+    requireInteraction: ring === 'ringing',
     icon: 'push/icon-192.png',
     badge: 'push/badge.png',
     data: { place: url, channelId, sequence, isThreadOnly },
   });
-  const closing = worker.closeNotices(worker.registration, worker.isReplaced).catch(() => {});
+  // Without a tab in view, the browser would show a notification of its own in place of one that is closed at once.
+  const isNeedless = (/** @type {Notification} */ { data }) =>
+    ring === 'answered' && hasFocus && data?.channelId === channelId && data.sequence === sequence;
+  /** @type {(notice: Notification, later: Notification[]) => boolean} */
+  const isMeant = (notice, later) => isNeedless(notice) || worker.isReplaced(notice, later);
+  const closing = worker.closeNotices(worker.registration, isMeant).catch(() => {});
   if (inboxUnread !== undefined && channelId !== '') {
     const count = await navigator.locks
       .request('raftogram.badge', () => countBadge(channelId, sequence, inboxUnread))

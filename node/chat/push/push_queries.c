@@ -244,13 +244,13 @@ static int walk_crowd(struct audience *audience, uint64_t life, uint64_t root)
                : rc;
 }
 
-static int find_direct(struct chat *chat, const struct channel_info *channel, bool *out)
+int chat_find_push_flags(struct chat *chat, const struct channel_info *channel, uint32_t *out)
 {
     SCOPED(buf) value = {};
     struct conversation conversation = {0};
     int rc = channel_is_private(channel) ? chat_find_conversation(chat, channel, &value) : 0;
     rc = rc == 0 ? RECORD_DECODE(conversation_record, buf_bytes(&value), &conversation) : rc;
-    *out = (conversation.flags & CONVERSATION_IS_DIRECT) != 0;
+    *out = conversation.flags & (CONVERSATION_IS_DIRECT | CONVERSATION_HAS_END_USERS);
     return rc;
 }
 
@@ -259,12 +259,12 @@ static bool is_searching(const struct push_range *range, const struct push_audie
     return range->plain_end == 0 && walk->searched_count < range->end - range->after;
 }
 
-static int search_plain_end(struct audience *audience, struct push_range *range, bool is_direct)
+static int search_plain_end(struct audience *audience, struct push_range *range, bool is_for_all)
 {
     const uint64_t life = channel_info_life(audience->channel);
     const uint64_t end = range->end - audience->walk->searched_count;
     const uint64_t after = end - range->after > STEP_RECORDS ? end - STEP_RECORDS : range->after;
-    int rc = is_direct ? 0 : find_any(audience->chat, RECORD_PREFIX(notify_all_record, life));
+    int rc = is_for_all ? 0 : find_any(audience->chat, RECORD_PREFIX(notify_all_record, life));
     if (rc == 0) {
         rc = chat_find_push_message(audience->chat, audience->channel, after, end,
                                     (struct bytes){0}, SIZE_MAX, &range->plain_end);
@@ -284,10 +284,11 @@ int chat_walk_push_audience(struct chat *chat, const struct channel_info *channe
                                 .context = context,
                                 .walk = walk};
     const uint64_t life = channel_info_life(channel);
-    bool is_direct;
-    int rc = find_direct(chat, channel, &is_direct);
+    uint32_t flags;
+    int rc = chat_find_push_flags(chat, channel, &flags);
+    const bool is_for_all = flags != 0;
     if (rc == 0 && is_searching(range, walk)) {
-        rc = search_plain_end(&audience, range, is_direct);
+        rc = search_plain_end(&audience, range, is_for_all);
     }
     if (rc != 0 || is_searching(range, walk)) {
         return rc;
@@ -303,8 +304,8 @@ int chat_walk_push_audience(struct chat *chat, const struct channel_info *channe
     }
     if (rc == 0 && walk->is_done && range->plain_end != 0) {
         audience.sequence = range->plain_end;
-        rc = is_direct ? walk_joined(&audience)
-                       : walk_readers(&audience, RECORD_PREFIX(notify_all_record, life));
+        rc = is_for_all ? walk_joined(&audience)
+                        : walk_readers(&audience, RECORD_PREFIX(notify_all_record, life));
     }
     return rc;
 }

@@ -16,6 +16,11 @@
 [[nodiscard]] int chat_find_push_account(struct chat *chat, const struct reader_key *reader,
                                          struct buf *memory, struct push_account *out);
 
+/* Finds the flags that make plain messages notify every member: CONVERSATION_IS_DIRECT, and
+ * CONVERSATION_HAS_END_USERS for the messages of those. */
+[[nodiscard]] int chat_find_push_flags(struct chat *chat, const struct channel_info *channel,
+                                       uint32_t *out);
+
 /* The messages of one channel with after < sequence <= end. */
 struct push_range {
     uint64_t after;

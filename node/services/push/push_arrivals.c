@@ -97,6 +97,8 @@ static int add_window(struct push_arrivals *arrivals, const struct channel_info 
         .is_resumed = !arrivals->has_taken};
     list_push_back(&arrivals->windows, &window->link);
     arrivals->window_count++;
+    push_deliveries_note_error(arrivals->deliveries,
+                               push_rings_add(&arrivals->rings, channel, &window->wish));
     /* A channel's time can be far ahead, after a clock was wrong. */
     const uint64_t limit_ms = arrivals->term->now_ms + 2000;
     if ((uint64_t)last_ms > arrivals->seen_ms && (uint64_t)last_ms <= limit_ms) {
@@ -205,6 +207,7 @@ uint64_t push_arrivals_serve(struct push_arrivals *arrivals, uint64_t now_ns)
     if (now_ns >= arrivals->take_ns) {
         const size_t count_before = arrivals->window_count;
         push_releases_retry(&arrivals->releases);
+        push_rings_poll(&arrivals->rings);
         if (has_capacity && arrivals->survey_ms == 0) {
             take(arrivals);
         }
@@ -275,6 +278,7 @@ int push_arrivals_init(struct push_arrivals *arrivals, struct push_term *term,
     *arrivals = (struct push_arrivals){
         .term = term, .deliveries = deliveries, .seen_ms = position_ms, .is_resuming = true};
     push_releases_init(&arrivals->releases, chat, deliveries, position_ms, backlog);
+    push_rings_init(&arrivals->rings, term, deliveries);
     list_init(&arrivals->windows);
     /* Recording begins before the survey, so no message falls between the two. */
     forget_arrivals(chat);
@@ -293,4 +297,5 @@ void push_arrivals_finish(struct push_arrivals *arrivals)
         drop_first_window(arrivals);
     }
     push_releases_finish(&arrivals->releases);
+    push_rings_finish(&arrivals->rings);
 }

@@ -5,6 +5,7 @@
 #define RAFTOGRAM_SERVICES_PUSH_ARRIVALS_H
 
 #include "services/push/push_releases.h"
+#include "services/push/push_rings.h"
 
 /* Beyond it, arrivals stay in the chat's list, which has each channel once. */
 #define PUSH_WINDOWS_MAX 100000
@@ -24,6 +25,7 @@ struct push_arrivals {
     /* The log's position and backlog hold until the first survey's windows are released. */
     bool is_resuming;
     struct push_releases releases;
+    struct push_rings rings;
 };
 
 /* Resumes from the position in the log. Errors: those of the store. */

@@ -5,6 +5,7 @@
 #include "base/table_hash.h"
 #include "base/thread.h"
 #include "chat/accounts/account_queries.h"
+#include "chat/channels/conversation.h"
 #include "chat/end_users/end_user.h"
 #include "chat/messages/records.h"
 #include "chat/scheduled/failures.h"
@@ -107,31 +108,88 @@ static int count_unread(struct search *search, struct push_unread_cache *cache, 
     return 0;
 }
 
-static int find_message(struct search *search, struct channel_info *channel)
+/* Errors: ERR_NOT_FOUND (the message does not notify), those of the store. */
+static int check_plain(const struct search *search, const struct channel_info *channel,
+                       uint64_t sequence)
+{
+    const struct channel_key key = channel_key_of(channel);
+    struct message *message = NULL;
+    int rc = content_read_original(search->chat, &key, sequence, &message);
+    if (rc != 0) {
+        return rc;
+    }
+    const bool is_wanted =
+        notice_wants_all(channel, &search->state) || end_user_is_id(message_author_id(message));
+    const bool has_rung = channel->is_direct && push_is_call_message(message);
+    message_unref(message);
+    return is_wanted && !has_rung ? 0 : ERR_NOT_FOUND;
+}
+
+/* Looks for a message that notifies without being in the inbox. */
+static int find_plain(struct search *search, const struct channel_info *channel)
+{
+    const struct reader_state *state = &search->state;
+    uint32_t flags;
+    int rc = chat_find_push_flags(search->chat, channel, &flags);
+    const bool is_for_staff = (flags & CONVERSATION_HAS_END_USERS) != 0 && state->is_joined &&
+                              state->notify != ATTENTION_NONE;
+    const bool wants_all =
+        notice_wants_all(channel, state) && (search->sequence == 0 || channel->is_direct);
+    if (rc != 0 || !(is_for_staff || wants_all)) {
+        return rc;
+    }
+    const uint64_t after = MAX(search->sequence, MAX(state->mark, search->wish->range.after));
+    uint64_t end = search->wish->range.plain_end;
+    for (size_t i = 0; i < PUSH_SCANNED_MAX; i++) {
+        uint64_t found = 0;
+        rc = notice_find_message(&search->person, channel, state, after, &end, &found);
+        if (rc != 0 || found == 0) {
+            return rc;
+        }
+        rc = check_plain(search, channel, found);
+        if (rc == 0) {
+            search->sequence = found;
+            search->reason = INBOX_NO_ITEM;
+        }
+        if (rc != ERR_NOT_FOUND) {
+            return rc;
+        }
+    }
+    return 0;
+}
+
+/* Finds the channel, and the person's state in it. */
+static int find_channel(struct search *search, struct channel_info *channel)
 {
     const struct push_wish *wish = search->wish;
-    const struct reader_state *state = &search->state;
     struct channel_lister own = search->person.lister;
     own.sees_all = false; /* membership counts, not the permission `access` */
     int rc = moved_find_listed(search->chat, &own, bytes_of_text(wish->stored_id), channel);
-    rc = rc == 0 && channel_info_life(channel) != wish->life ? ERR_NOT_FOUND : rc;
-    if (rc == 0 && search->is_off_hours && !channel->is_direct) {
+    if (rc != 0) {
+        return rc;
+    }
+    if (channel_info_life(channel) != wish->life || (search->is_off_hours && !channel->is_direct)) {
         return ERR_NOT_FOUND;
     }
-    if (rc == 0) {
-        rc = chat_find_reader_state(search->chat, channel, &search->person.reader, &search->state);
+    return chat_find_reader_state(search->chat, channel, &search->person.reader, &search->state);
+}
+
+static int find_message(const struct push_term *term, struct search *search,
+                        struct push_choice *out)
+{
+    int rc = find_channel(search, &out->channel);
+    if (rc != 0) {
+        return rc;
     }
-    rc = rc == 0 ? find_item(search) : rc;
-    if (rc == 0 && notice_wants_all(channel, state) &&
-        (search->sequence == 0 || channel->is_direct)) {
-        uint64_t after = state->mark > wish->range.after ? state->mark : wish->range.after;
-        uint64_t found = 0;
-        uint64_t end = wish->range.plain_end;
-        after = search->sequence > after ? search->sequence : after;
-        rc = notice_find_message(&search->person, channel, state, after, &end, &found);
-        search->sequence = found != 0 ? found : search->sequence;
-        search->reason = found != 0 ? INBOX_NO_ITEM : search->reason;
+    if (search->wish->is_ring) {
+        search->sequence = search->wish->range.end;
+        return search->state.notify == ATTENTION_NONE
+                   ? ERR_NOT_FOUND
+                   : push_ring_find(term, &out->channel, search->sequence, search->person.reader.id,
+                                    &out->ring);
     }
+    rc = find_item(search);
+    rc = rc == 0 ? find_plain(search, &out->channel) : rc;
     return rc == 0 && search->sequence == 0 ? ERR_NOT_FOUND : rc;
 }
 
@@ -222,7 +280,7 @@ int push_choose(const struct push_term *term, struct push_unread_cache *cache, c
     if (rc != 0) {
         return rc;
     }
-    rc = is_test ? 0 : find_message(&search, &out->channel);
+    rc = is_test ? 0 : find_message(term, &search, out);
     rc = rc == 0 ? count_unread(&search, cache, term->settings.delay_ns, &out->inbox_unread) : rc;
     out->language = languages_choose(term->dispatch, bytes_of_text(user_id));
     out->is_for_guest = principal_is_guest(search.person.principal);

@@ -5,6 +5,7 @@
 
 #include "chat/attention/inbox.h"
 #include "chat/messages/content.h"
+#include "services/push/push_ring.h"
 #include "services/push/push_term.h"
 #include "services/push/push_wish.h"
 
@@ -23,6 +24,7 @@ struct push_choice {
     struct channel_info channel;
     struct content content; /* without an original: a test */
     enum inbox_reason reason;
+    struct push_ring ring;
     size_t inbox_unread;
     const struct language *language;
     bool is_for_guest;

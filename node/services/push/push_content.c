@@ -35,33 +35,72 @@ static void append_place(const struct push_choice *choice, struct buf *out)
     buf_append_byte(out, '"');
 }
 
+static const struct {
+    const char *name;
+    const char *title;
+    const char *title_without_name;
+    const char *body;
+} ring_words[] = {
+    [PUSH_RINGING] = {"ringing", N_("{name} is calling you"), N_("Incoming call"),
+                      N_("Open the chat to answer.")},
+    [PUSH_ANSWERED] = {"answered", N_("Call from {name}"), N_("Incoming call"),
+                       N_("You have accepted or declined it.")},
+    [PUSH_MISSED] = {"missed", N_("Missed call from {name}"), N_("Missed call"),
+                     N_("Open the chat to call back.")},
+};
+
+static void append_title(const struct notice_writer *writer, const struct push_choice *choice,
+                         bool includes_text, struct buf *out)
+{
+    const struct message *message = choice->content.original;
+    const enum push_ring_state ring = choice->ring.state;
+    if (message == NULL) {
+        TRANSLATE(out, writer->language, N_("Test notification"));
+    } else if (!includes_text) {
+        TRANSLATE(out, writer->language,
+                  ring != PUSH_NO_RING ? ring_words[ring].title_without_name : N_("New message"));
+    } else if (ring != PUSH_NO_RING) {
+        SCOPED(buf) name = {};
+        notice_append_marked_author(writer, message, &name);
+        TRANSLATE(out, writer->language, ring_words[ring].title, "name", buf_text(&name));
+        out->failed |= buf_failed(&name);
+    } else {
+        notice_append_title(writer, &choice->channel, message, choice->reason, out);
+    }
+}
+
+static void append_body(const struct notice_writer *writer, const struct push_choice *choice,
+                        bool includes_text, struct buf *out)
+{
+    if (choice->content.original == NULL) {
+        TRANSLATE(out, writer->language, N_("Notifications reach this device."));
+    } else if (choice->ring.state != PUSH_NO_RING) {
+        TRANSLATE(out, writer->language, ring_words[choice->ring.state].body);
+    } else if (!includes_text) {
+        TRANSLATE(out, writer->language, N_("Open it to read it."));
+    } else {
+        notice_append_authors(writer, &choice->content, out);
+        buf_append_text(out, ": ");
+        notice_append_text(writer, &choice->content, choice->is_for_guest ? &choice->channel : NULL,
+                           BODY_BYTES_MAX, SIZE_MAX, out);
+    }
+}
+
 /* The longest id takes 2304 bytes in its two forms, which leaves title and body about 250. */
 void push_content_make(struct dispatch *dispatch, const struct push_choice *choice,
                        bool includes_text, struct buf *out)
 {
-    const bool is_test = choice->content.original == NULL;
     const struct notice_writer writer = {dispatch, choice->language};
     SCOPED(buf) text = {};
     append_place(choice, out);
-    buf_printf(out, ",\"inboxUnread\":%zu,\"title\":", choice->inbox_unread);
-    if (includes_text && !is_test) {
-        notice_append_title(&writer, &choice->channel, choice->content.original, choice->reason,
-                            &text);
-    } else {
-        TRANSLATE(&text, writer.language, is_test ? N_("Test notification") : N_("New message"));
+    if (choice->ring.state != PUSH_NO_RING) {
+        buf_printf(out, ",\"ring\":\"%s\"", ring_words[choice->ring.state].name);
     }
+    buf_printf(out, ",\"inboxUnread\":%zu,\"title\":", choice->inbox_unread);
+    append_title(&writer, choice, includes_text, &text);
     append_cut(out, &text, MIN(TITLE_BYTES_MAX, (PUSH_CONTENT_BYTES_MAX - out->size) / 2));
     buf_append_text(out, ",\"body\":");
-    if (includes_text && !is_test) {
-        notice_append_authors(&writer, &choice->content, &text);
-        buf_append_text(&text, ": ");
-        notice_append_text(&writer, &choice->content,
-                           choice->is_for_guest ? &choice->channel : NULL, BODY_BYTES_MAX, SIZE_MAX,
-                           &text);
-    } else {
-        TRANSLATE(&text, writer.language,
-                  is_test ? N_("Notifications reach this device.") : N_("Open it to read it."));
-    }
+    append_body(&writer, choice, includes_text, &text);
     append_cut(out, &text, MIN(BODY_BYTES_MAX, PUSH_CONTENT_BYTES_MAX - out->size - 1));
     buf_append_byte(out, '}');
 }

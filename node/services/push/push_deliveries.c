@@ -49,6 +49,7 @@ struct lane {
 struct delivery_key {
     struct push_id id;
     uint8_t life[sizeof(uint64_t)];
+    bool is_ring; /* a ring neither waits for the channel's messages nor merges with them */
 };
 
 struct delivery {
@@ -362,7 +363,8 @@ static void take_response(void *context, const struct fetch_response *response)
         delivery->posted.since_ms = 0;
         delivery->retry_ns = 0;
         delivery->is_short = false;
-        start_timer(delivery, delivery->posted.life != 0 ? deliveries->term->settings.delay_ns : 0);
+        const bool rests = delivery->posted.life != 0 && !delivery->posted.is_ring;
+        start_timer(delivery, rests ? deliveries->term->settings.delay_ns : 0);
     } else if (outcome == PUSH_GONE) {
         end_subscription(delivery, reason);
     } else if (outcome == PUSH_TRY_LATER || (outcome == PUSH_TOO_LARGE && !delivery->is_short)) {
@@ -491,7 +493,7 @@ static struct lane *find_lane_of(struct push_deliveries *deliveries, struct byte
 static void add_wish(struct push_deliveries *deliveries, const struct push_id *id,
                      struct lane *lane, const struct push_wish *wish)
 {
-    struct delivery_key key = {.id = *id};
+    struct delivery_key key = {.id = *id, .is_ring = wish->is_ring};
     store_u64(key.life, wish->life);
     struct ordered_node *node = ordered_find(&deliveries->all, (struct bytes){&key, sizeof(key)});
     if (node != NULL) {

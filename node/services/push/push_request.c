@@ -21,7 +21,7 @@
 #define TOKEN_USE_MS (INT64_C(2) * 3600 * 1000)
 /* RFC 8030, 5.4 allows 32 characters of base64url. Mozilla documents only letters and digits. */
 #define TOPIC_BYTES 16
-#define TEST_TTL_S 300
+#define SHORT_TTL_S 300
 
 static_assert(sizeof(struct web_push_key) == PUSH_KEY_BYTES, "the log holds it as it is");
 static_assert(WEB_PUSH_POINT_BYTES == PUSH_POINT_BYTES, "a subscription holds one");
@@ -63,7 +63,8 @@ static int write_topic(const struct push_attempt *attempt, struct push_request *
 {
     uint8_t digest[HMAC_SHA256_BYTES];
     SCOPED(buf) text = {};
-    buf_printf(&text, "topic of %s", attempt->choice->channel.id);
+    buf_printf(&text, "%s of %s", attempt->choice->ring.state != PUSH_NO_RING ? "ring" : "topic",
+               attempt->choice->channel.id);
     const int rc = buf_failed(&text)
                        ? ERR_NOMEM
                        : hmac_sha256(attempt->subscription->auth, buf_bytes(&text), digest);
@@ -86,13 +87,18 @@ static int write_body(const struct push_attempt *attempt, struct buf *out)
     return buf_failed(&content) ? ERR_NOMEM : web_push_encrypt(&receiver, buf_bytes(&content), out);
 }
 
-/* The push service keeps it until the message is a day old. With 0 it would keep nothing. */
+/* The push service keeps it until the message is a day old, or the ring is over. With 0 it keeps
+ * nothing. */
 static uint64_t find_ttl_s(const struct push_attempt *attempt)
 {
     const struct message *message = attempt->choice->content.original;
     const uint64_t now_ms = attempt->term->now_ms;
-    if (message == NULL) {
-        return TEST_TTL_S;
+    const struct push_ring *ring = &attempt->choice->ring;
+    if (ring->state == PUSH_RINGING) {
+        return ring->left_ms / 1000;
+    }
+    if (message == NULL || ring->state == PUSH_ANSWERED) {
+        return SHORT_TTL_S;
     }
     const uint64_t sent_ms = (uint64_t)message->timestamp_ms;
     const uint64_t age_ms = sent_ms < now_ms ? now_ms - sent_ms : 0;

@@ -3,7 +3,7 @@
  * next leader to continue from. push.h has the functions for the daemon.
  *
  * Reading order: push_arrivals.h, push_releases.h, push_audience.h, push_deliveries.h,
- * push_choice.h, push_request.h, push_response.h. */
+ * push_choice.h, push_request.h, push_response.h, push_rings.h. */
 #ifndef RAFTOGRAM_SERVICES_PUSH_SENDER_H
 #define RAFTOGRAM_SERVICES_PUSH_SENDER_H
 

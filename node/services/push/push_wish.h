@@ -11,6 +11,7 @@ struct push_wish {
     uint64_t since_ms; /* all of it is later than this log time; 0: there is no wish */
     uint64_t until_ms; /* none of it is later */
     uint32_t owner;    /* who is charged for it */
+    bool is_ring;      /* it is about the call that `range.end` has announced: see push_rings.h */
     bool is_resumed;   /* it may begin before the position that the log had */
     bool is_overdue;   /* it is from the backlog of an earlier leader */
 };

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
+import { addEndUser, createRoom } from '../lib/end_users.mjs';
 import { CONTACT } from '../lib/push_service.mjs';
 import { Pushing } from './pushing.mjs';
 
@@ -58,6 +59,18 @@ test('a mention is pushed to each device after the delay, signed and with a topi
   assert.equal((await next(bob)).headers.topic, phone.headers.topic);
   await pushing.send('a', '@bob elsewhere');
   assert.notEqual((await next(bob)).headers.topic, phone.headers.topic);
+});
+
+test("a customer's message is pushed to the staff who have not muted it, and a colleague's is not", async () => {
+  const customer = await addEndUser(pushing.team, 'c1', { displayName: 'Kim' });
+  const channelId = await createRoom(pushing.team, [customer.userId, 'ann', 'bob', 'cy']);
+  await setNotify(cy, channelId, 'NONE');
+  await duringDelay(async () => {
+    await pushing.send(channelId, 'help', {}, customer.header);
+    await pushing.send(channelId, 'one moment');
+  });
+  assert.match((await next(bob)).json.body, /^Kim.*: help$/);
+  await pushing.send(channelId, 'anything else?');
 });
 
 test('a direct message is pushed to the other person, unless they have muted the channel', async () => {

@@ -7,6 +7,7 @@ import { parseMetrics, valueOf } from '../lib/prometheus.mjs';
 import { PushService } from '../lib/push_service.mjs';
 
 const ROLES = `    person: {channels: {"*": [read, send, create, manage]}, conversations: [create]}
+    backend: {conversations: [create, access]}
     guest: {channels: {"open*": [read, send]}}
 `;
 
