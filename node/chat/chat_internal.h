@@ -87,6 +87,9 @@ struct applier {
     struct meter meter;
     struct known_member member;
     struct hold_cache holds;
+    /* The latest time at which a global hook began, as of this value of hooks_index. */
+    uint64_t hooks_begin_ms;
+    uint64_t hooks_begin_index;
     /* What the command changes beside its messages (apply_kinds.c). */
     struct list changes; /* of overlay_change */
     struct list lookups; /* of overlay_change: records that a large command has only read */
@@ -152,6 +155,8 @@ struct chat {
     atomic_uint_fast64_t private_index;     /* only direct channels became private after it */
     atomic_uint_fast64_t erasure_index;     /* no message was erased without a DELETE after it */
     atomic_uint_fast64_t restriction_index; /* restrictions/restrictions.h */
+    atomic_uint_fast64_t calls_index;       /* no call has changed after it */
+    atomic_uint_fast64_t no_calls_index;    /* the readers' cache: no call ran at it */
     atomic_bool is_damaged;
     atomic_uint_fast64_t applied;
     atomic_uint_fast64_t durable_applied;

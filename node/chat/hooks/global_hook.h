@@ -1,6 +1,6 @@
 /* A *global hook* delivers all conversations. It is a struct hook (hook.h) with a `created_ms` and
  * no channel, listed under GLOBAL_HOOKS_LIFE. Its hook_position has only the error, and it has a
- * global_position for each channel in which it has delivered. */
+ * global_position for each channel in which it has delivered or a message was backdated. */
 #ifndef RAFTOGRAM_CHAT_GLOBAL_HOOK_H
 #define RAFTOGRAM_CHAT_GLOBAL_HOOK_H
 
@@ -15,6 +15,11 @@
 
 struct global_position {
     uint64_t sequence; /* messages up to it need no delivery any more */
+    /* A clock that steps back gives new messages a time before the hook's. These are the first such
+     * message after its creation, and the first after the creator took it over; 0: none. */
+    uint64_t backdated_sequence;
+    uint64_t creator_backdated_sequence;
+    uint64_t creator_since_ms; /* of the creator to whom the previous field belongs */
 };
 RECORD_TYPE(global_position_record, struct global_position, uint64_t life,
             const uint8_t id[HOOK_ID_BYTES]);

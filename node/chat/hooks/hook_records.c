@@ -152,6 +152,9 @@ const struct record_type hook_secret_record = {
 
 static const struct record_field global_position_fields[] = {
     RECORD_NUMBER(global_position, sequence),
+    RECORD_NUMBER(global_position, backdated_sequence),
+    RECORD_NUMBER(global_position, creator_backdated_sequence),
+    RECORD_NUMBER(global_position, creator_since_ms),
 };
 
 static bool has_lost_its_hook(struct checker *checker, const struct record *record)

@@ -6,6 +6,7 @@
 #include "chat/attention/mention_list.h"
 #include "chat/channels/apply_trim.h"
 #include "chat/holds/apply_coverage.h"
+#include "chat/hooks/apply_backdated.h"
 
 /* Hashes the message as the overlay has it, which is what the store will get; not as the command
  * had it. */
@@ -124,6 +125,9 @@ int apply_append_message(struct chat *chat, struct overlay_channel *channel,
     int rc = find_sender(chat, command, &parts.sender_id);
     rc = rc == 0 ? holds_note_writer(chat, apply_life_of(channel), parts.author_id) : rc;
     rc = rc == 0 ? holds_note_writer(chat, apply_life_of(channel), command->sender_id) : rc;
+    if (rc == 0 && !message_id_is_imported(parts.client_id)) { /* no hook gets those */
+        rc = hooks_note_message_time(chat, channel, now_ms);
+    }
     channel->pins--;
     if (rc == 0) {
         rc = apply_reserve_touched(&chat->applier);

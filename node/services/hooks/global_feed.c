@@ -6,7 +6,6 @@
 #include "chat/channels/channel_news.h"
 #include "chat/messages/records.h"
 #include "chat/ordered.h"
-#include "chat/records/record_queries.h"
 #include "dispatch/handler.h"
 #include "services/hooks/global_scope.h"
 #include "services/hooks/hook_access.h"
@@ -299,8 +298,8 @@ static int find_next(struct lane *lane, const struct channel_info *channel, bool
     if (!may_read) {
         run = (struct message_run){channel->last_sequence, channel->last_sequence};
     } else if (run.after >= run.last) {
-        const int rc =
-            global_scope_find(feed->outlet->chat, &feed->copy.hook, channel, run.after, &run);
+        const int rc = global_scope_find(feed->outlet->chat, feed->copy.id, &feed->copy.hook,
+                                         channel, run.after, &run);
         if (rc != 0) {
             return rc;
         }
@@ -399,12 +398,8 @@ static int add_lane(struct global_feed *feed, const struct channel_info *channel
 {
     struct chat *chat = feed->outlet->chat;
     const uint64_t life = channel_info_life(channel);
-    struct global_position position;
     struct message_run run;
-    int rc = CHAT_READ(chat, NULL, &position, global_position_record, life, feed->copy.id);
-    if (rc == 0) {
-        rc = global_scope_find(chat, &feed->copy.hook, channel, position.sequence, &run);
-    }
+    const int rc = global_scope_find(chat, feed->copy.id, &feed->copy.hook, channel, 0, &run);
     if (rc != 0 || run.after == run.last || !make_room(feed)) {
         return rc;
     }

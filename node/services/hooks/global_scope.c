@@ -1,20 +1,33 @@
 /* Goes through a channel's periods. A hook's beginning is a time, because its creation cannot write
- * a position for every channel. */
+ * a position for every channel. Apply notes the new messages whose time is earlier. */
 #include "services/hooks/global_scope.h"
 
 #include "chat/messages/history.h"
+#include "chat/messages/records.h"
+#include "chat/records/record_queries.h"
 
 #include <string.h>
 
-/* Returns the time from which the hook gets the period's messages; 0: it gets none. */
-static uint64_t find_start_ms(const struct hook *hook, const struct period *period)
+/* The hook gets a period's messages from this time or this sequence on, whichever comes first. */
+struct start {
+    uint64_t time_ms;  /* 0: it gets none */
+    uint64_t sequence; /* 0: only the time counts */
+};
+
+static struct start find_start(const struct hook *hook, const struct global_position *position,
+                               const struct period *period)
 {
     if (period->has_end_users) {
-        return hook->created_ms;
+        return (struct start){hook->created_ms, position->backdated_sequence};
     }
     uint8_t creator[ACCOUNT_KEY_BYTES];
     account_subject_key(hook->creator, creator);
-    return memcmp(creator, period->owner, sizeof(creator)) == 0 ? hook->creator_since_ms : 0;
+    if (memcmp(creator, period->owner, sizeof(creator)) != 0) {
+        return (struct start){};
+    }
+    const bool is_of_creator = position->creator_since_ms == hook->creator_since_ms;
+    return (struct start){hook->creator_since_ms,
+                          is_of_creator ? position->creator_backdated_sequence : 0};
 }
 
 /* Moves `*after` past the messages from before `start_ms`. It reads none if all of the channel's
@@ -41,24 +54,34 @@ static int pass_earlier(struct chat *chat, const struct channel_info *channel, i
     return history_find_time(chat, &rest, start_ms, after);
 }
 
-int global_scope_find(struct chat *chat, const struct hook *hook,
+int global_scope_find(struct chat *chat, const uint8_t id[HOOK_ID_BYTES], const struct hook *hook,
                       const struct channel_info *channel, uint64_t sequence,
                       struct message_run *out)
 {
+    struct global_position position;
+    int rc =
+        CHAT_READ(chat, NULL, &position, global_position_record, channel_info_life(channel), id);
+    if (rc != 0) {
+        return rc;
+    }
+    sequence = sequence > position.sequence ? sequence : position.sequence;
     while (sequence < channel->last_sequence) {
         struct period period;
-        int rc = chat_find_period(chat, channel, sequence + 1, &period);
+        rc = chat_find_period(chat, channel, sequence + 1, &period);
         if (rc != 0) {
             return rc;
         }
-        const uint64_t start_ms = find_start_ms(hook, &period);
+        const struct start start = find_start(hook, &position, &period);
         const uint64_t last = period.last_sequence < channel->last_sequence
                                   ? period.last_sequence
                                   : channel->last_sequence;
-        uint64_t after = start_ms == 0 ? last : sequence;
-        rc = after < last ? pass_earlier(chat, channel, (int64_t)start_ms, &after) : 0;
+        uint64_t after = start.time_ms == 0 ? last : sequence;
+        rc = after < last ? pass_earlier(chat, channel, (int64_t)start.time_ms, &after) : 0;
         if (rc != 0) {
             return rc;
+        }
+        if (start.sequence != 0 && after >= start.sequence) {
+            after = start.sequence > sequence ? start.sequence - 1 : sequence;
         }
         if (after < last) {
             *out = (struct message_run){after, last};

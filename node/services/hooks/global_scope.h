@@ -11,10 +11,10 @@ struct message_run {
     uint64_t last;
 };
 
-/* Finds the first run above `sequence` that the hook gets. If there is none, both numbers are the
- * channel's end. Errors: those of chat_read_page(). */
-[[nodiscard]] int global_scope_find(struct chat *chat, const struct hook *hook,
-                                    const struct channel_info *channel, uint64_t sequence,
-                                    struct message_run *out);
+/* Finds the first run that the hook gets, above both `sequence` and its stored position. If there
+ * is none, both numbers are the channel's end. Errors: those of chat_read_page(). */
+[[nodiscard]] int global_scope_find(struct chat *chat, const uint8_t id[HOOK_ID_BYTES],
+                                    const struct hook *hook, const struct channel_info *channel,
+                                    uint64_t sequence, struct message_run *out);
 
 #endif
