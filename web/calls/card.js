@@ -1,6 +1,6 @@
 // Draws a call's message as <call-card>. Anybody can write a message that looks like one, so the card stays empty, and
 // the text shown, until the cluster has confirmed the call. A card follows its call while it is in the document.
-import { t, tn } from '../languages/translate.js';
+import { numberText, t } from '../languages/translate.js';
 import { icon, make } from '../lib/dom.js';
 import { duration } from '../lib/format.js';
 import { CALL_OPTIONS, button } from '../lib/forms.js';
@@ -45,7 +45,8 @@ const hasEnded = (call) => Number(call?.endedUnixMs) > 0;
 
 /** @param {Call} call */
 function titleOf(call) {
-  if (!hasEnded(call)) return call.ringingIds.length > 0 && call.attendeeIds.length < 2 ? t('Ringing…') : t('Call in progress');
+  if (!hasEnded(call))
+    return call.ringingIds.length > 0 && call.attendeeIds.length < 2 ? t('Ringing…') : t('Call in progress');
   if (call.isMissed) return call.starterId === tab.name ? t('No answer') : t('Missed call');
   const seconds = Math.max(1, Math.round((Number(call.endedUnixMs) - Number(call.startedUnixMs)) / 1000));
   return t('Call ended after {duration}', { duration: duration(seconds) });
@@ -58,7 +59,7 @@ function peopleElement(userIds) {
     'div',
     { class: 'call-card-people' },
     ...userIds.slice(0, NAMED_MAX).map((userId) => make('span', {}, avatar(userId), nameElement(userId))),
-    more > 0 ? make('span', {}, tn('and {count} more|people in a call', 'and {count} more|people in a call', more)) : null,
+    more > 0 ? make('span', {}, `+${numberText(more)}`) : null,
   );
 }
 
@@ -78,6 +79,7 @@ function lookOf(parts, channelId, call) {
 function followCall(parts, card) {
   const [channelId, sequence, time] = ['channel', 'sequence', 'time'].map((name) => card.getAttribute(name) ?? '');
   const key = JSON.stringify([tab.name, channelId, sequence, time]); // a channel's id can be used again
+  /** @type {{value: Call | undefined}} */
   const shown = signal(known.get(key));
   const failures = signal(0);
   async function load() {

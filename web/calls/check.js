@@ -61,11 +61,15 @@ async function carriesData(url, ends) {
 function adviceOf({ nodeId }, paths) {
   const working = paths.filter(({ works }) => works).map(({ url }) => protocolOf(url));
   if (working.includes('UDP')) return '';
-  if (working.length > 0) return t('Calls work. They sound better on a weak network if the firewall also lets UDP through.');
-  if (!nodeId) return t('No path works. Check the addresses and the secret in calls.turn, and the firewall of that server.');
+  if (working.length > 0)
+    return t('Calls work. They sound better on a weak network if the firewall also lets UDP through.');
+  if (!nodeId)
+    return t('No path works. Check the addresses and the secret in calls.turn, and the firewall of that server.');
   return sentences(
     t('No path works. Let browsers reach this port, by TCP and UDP.'),
-    t('Behind an HTTP proxy, set calls.relay_bind_addr and calls.relay_advertise_addr, or name an outside server in calls.turn.'),
+    t(
+      'Behind an HTTP proxy, set calls.relay_bind_addr and calls.relay_advertise_addr, or name an outside server in calls.turn.',
+    ),
   );
 }
 
@@ -74,8 +78,17 @@ const rowOf = ({ url, works }) =>
   make(
     'li',
     {},
-    make('div', { class: 'row-text' }, protocolOf(url), make('small', {}, make('bdi', {}, url.replace(/^\w+:|\?.*/g, '')))),
-    make('span', { class: `tag ${works ? 'is-good' : 'is-bad'}` }, works ? t('Works|network path') : t('Does not work|network path')),
+    make(
+      'div',
+      { class: 'row-text' },
+      protocolOf(url),
+      make('small', {}, make('bdi', {}, url.replace(/^\w+:|\?.*/g, ''))),
+    ),
+    make(
+      'span',
+      { class: `tag ${works ? 'is-good' : 'is-bad'}` },
+      works ? t('Works|network path') : t('Does not work|network path'),
+    ),
   );
 
 /** @type {(relay: Relay, peer: Relay) => Promise<HTMLElement>} */
@@ -112,7 +125,9 @@ export function testCallsTab({ client }) {
   return [
     section(
       '',
-      t('People who cannot reach each other directly talk through your servers. This tests each path from this browser, so also try it from other networks.'),
+      t(
+        'People who cannot reach each other directly talk through your servers. This tests each path from this browser, so also try it from other networks.',
+      ),
       form({ id: 'test-calls-form', submit: t('Test calls'), action }),
       progress,
     ),

@@ -37,7 +37,11 @@ export function enterCall(parts, channelId, callId) {
 
 /** @param {Parts} parts */
 function addButton(parts) {
-  const button = make('button', { type: 'button', class: 'icon-button', id: 'call-button', tabindex: -1 }, icon('phone'));
+  const button = make(
+    'button',
+    { type: 'button', class: 'icon-button', id: 'call-button', tabindex: -1 },
+    icon('phone'),
+  );
   button.addEventListener('click', () => enterCall(parts, place.channelId ?? ''));
   part('meeting-button').before(button);
   watch(

@@ -72,6 +72,10 @@ class Ring {
     this.#announce().catch(() => {});
   }
 
+  get #address() {
+    return `#${encodeURIComponent(this.#channelId)}`;
+  }
+
   get #title() {
     const name = nameText(this.call.starterId);
     const isGroup = this.#parts.channels.about(this.#channelId)?.memberCount > 2;
@@ -127,8 +131,7 @@ class Ring {
 
   /** @type {(title: string, options: object) => void} */
   #notify(title, options) {
-    const data = `#${encodeURIComponent(this.#channelId)}`;
-    this.#notice = showSystemNotice(title, { ...options, tag: this.#channelId, data });
+    this.#notice = showSystemNotice(title, { ...options, tag: this.#channelId, data: this.#address });
   }
 
   #accept() {
@@ -158,8 +161,7 @@ class Ring {
     this.#row.remove();
     if (hasFocus && this.#focusBefore instanceof HTMLElement) this.#focusBefore.focus();
     this.#notice?.close();
-    const isOfRing = (/** @type {Notification} */ notice) => notice.tag === this.#channelId && notice.requireInteraction;
-    closeNotices(await ownRegistration(), isOfRing);
+    closeNotices(await ownRegistration(), (/** @type {Notification} */ { data }) => data?.place === this.#address);
   }
 
   /** The conversation no longer has this call. */
