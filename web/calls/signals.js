@@ -1,6 +1,8 @@
 // The signals between this participant and one other. Each holds the sender's whole state, so only the newest matters,
 // and it is repeated until the other has acknowledged it. docs/develop/calls.md describes them for programs.
+import { sleep } from '../client/timing.js';
 
+const GAP_MS = 50; // candidates come in bursts, and a node limits the bytes of a participant's signals
 const REPEAT_MIN_MS = 400;
 const REPEAT_MAX_MS = 3000;
 const UNHEARD_MAX = 8;
@@ -108,7 +110,8 @@ export class Signals {
     while (this.#isDue && !this.#isClosed) {
       this.#isDue = false;
       this.#version += 1;
-      await this.#send(this.#version, JSON.stringify({ ...this.own, ack: this.seen, wantsAck: this.#isPending }));
+      const data = JSON.stringify({ ...this.own, ack: this.seen, wantsAck: this.#isPending });
+      await Promise.all([this.#send(this.#version, data), sleep(GAP_MS)]);
     }
     this.#isSending = false;
     if (this.#isClosed) return;
