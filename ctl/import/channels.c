@@ -4,6 +4,7 @@
 #include "base/checksum.h"
 #include "base/proto_builder.h"
 #include "chat/channels/conversation.h"
+#include "chat/metadata/metadata_map.h"
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "import/earlier.h"
@@ -635,7 +636,10 @@ static int import_channel(struct importer *importer, const struct source_convers
         return code;
     }
     struct draft draft;
+    SCOPED(arena) arena = {};
     make_draft(importer, conversation, &draft);
+    draft.request.shares_reads = conversation->shares_reads;
+    metadata_map_set(&arena, &draft.request.base, conversation->metadata);
     if (importer->comeback == NULL && importer->is_dry_run) {
         code = find_exposure(importer, conversation, draft.key);
     }

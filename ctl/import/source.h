@@ -61,6 +61,8 @@ struct source_conversation {
     const char *topic;        /* in markup: the topic and the purpose, joined */
     bool has_id;              /* the source has generated the key, which is not a name */
     bool is_archived;
+    bool shares_reads;                          /* from a backup */
+    struct bytes metadata;                      /* the same: chat/metadata/metadata.h */
     const struct source_person *creator;        /* NULL: unknown */
     const struct source_person *const *members; /* distinct; authors need not be among them */
     size_t member_count;

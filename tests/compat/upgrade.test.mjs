@@ -173,6 +173,7 @@ test(`the methods of a new format are refused beside ${release.name}, and work a
   const edit = { channelId: 'a', kind: 'EDIT', targetSequence: sequence, payload: btoa('second') };
   await team.call(team.root, 'SetRoles', { userId: 'root', roles: ['admin', 'staff'] });
   const { channel } = await team.call(team.root, 'CreatePrivateChannel', {});
+  await team.call(team.root, 'SendMessage', { channelId: channel.channelId, payload: btoa('last') });
   const metadata = { order: '4711' };
   const calls = Object.entries({
     GetHold: { holdId: 'case' },
@@ -182,6 +183,7 @@ test(`the methods of a new format are refused beside ${release.name}, and work a
     SendMessages: { messages: [{ channelId: 'a', metadata }] },
     ScheduleMessage: { message: { channelId: 'a', metadata }, sendUnixMs: Date.now() + 86_400_000 },
     CreatePrivateChannel: { metadata, sharesReads: true },
+    ImportChannel: { sourceKey: 'room', kind: 'PRIVATE', memberIds: ['root'], metadata },
     SetChannelMetadata: { channelId: channel.channelId, metadata },
     CreateOutgoingHook: { allConversations: true, name: 'shop', url: receiver.origin },
   });
@@ -194,6 +196,11 @@ test(`the methods of a new format are refused beside ${release.name}, and work a
 
   await restartAs(cluster, upgraded, TODAY);
   await makeLeader(cluster, upgraded);
+  const { conversations } = await team.grpc(upgraded, team.root, 'ListConversations', {});
+  assert.deepEqual(
+    conversations.map(({ lastMessage }) => lastMessage.text),
+    ['last'],
+  );
   await assertAll('UNAVAILABLE MEMBER_TOO_OLD');
   for (const node of old) await restartAs(cluster, node, TODAY);
   await makeLeader(cluster, upgraded);

@@ -545,6 +545,8 @@ static void read_channel(struct source *source, void *context)
         record.rules != 0 || (record.flags & CONVERSATION_SINCE_JOIN) != 0;
     reader->conversation->is_archived = (record.flags & CONVERSATION_IS_ARCHIVED) != 0;
     reader->conversation->topic = keep(reader, record.topic);
+    reader->conversation->shares_reads = (record.flags & CONVERSATION_SHARES_READS) != 0;
+    reader_set_metadata(source, reader->conversation, record.metadata);
     read_members(reader, owner);
     read_messages(reader);
 }

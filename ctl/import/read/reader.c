@@ -554,6 +554,17 @@ void reader_add_member(struct source *source, struct source_conversation *conver
     }
 }
 
+void reader_set_metadata(struct source *source, struct source_conversation *conversation,
+                         struct bytes metadata)
+{
+    reader_hold(source, metadata.size);
+    void *copy = metadata.size > 0 ? push(source, &source->strings, malloc(metadata.size)) : NULL;
+    if (copy != NULL) {
+        conversation->metadata =
+            (struct bytes){memcpy(copy, metadata.data, metadata.size), metadata.size};
+    }
+}
+
 void reader_set_topic(struct source *source, struct source_conversation *conversation,
                       const char *topic, const char *purpose)
 {

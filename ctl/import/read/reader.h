@@ -101,6 +101,9 @@ void reader_add_member(struct source *source, struct source_conversation *conver
                        const struct source_person *person);
 void reader_set_topic(struct source *source, struct source_conversation *conversation,
                       const char *topic, const char *purpose);
+/* Copies it. */
+void reader_set_metadata(struct source *source, struct source_conversation *conversation,
+                         struct bytes metadata);
 
 /* Copies both. */
 void reader_add_custom_emoji(struct source *source, const char *name, const char *path);

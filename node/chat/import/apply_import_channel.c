@@ -13,6 +13,7 @@
 #include "chat/import/apply_import.h"
 #include "chat/import/apply_target.h"
 #include "chat/make_private/apply_former_ids.h"
+#include "chat/metadata/metadata.h"
 #include "chat/slack/members.h"
 
 #include <string.h>
@@ -189,7 +190,9 @@ static void join_private(struct step *step)
         records_put(&members->records, conversation_key_of_direct(step->change.members),
                     step->command->channel_id);
     } else if (step->channel == NULL) {
-        members->conversation.flags |= CONVERSATION_IS_PRIVATE;
+        members->conversation.flags |=
+            CONVERSATION_IS_PRIVATE | (step->command->shares_reads ? CONVERSATION_SHARES_READS : 0);
+        members->conversation.metadata = step->command->metadata;
         members->conversation.owner = choose_owner(step);
         members_note_private(members);
     }
@@ -456,9 +459,9 @@ int apply_import_channel(struct chat *chat, uint64_t index, const struct command
     if (buf_extend(&chat->applier.result, sizeof(struct import_channel_result)) == NULL) {
         return ERR_NOMEM;
     }
-    out->outcome = import_channel_decode(command->value, &step.change) == 0
-                       ? carry_out(&step, index)
-                       : COMMAND_REFUSED;
+    const bool is_valid = import_channel_decode(command->value, &step.change) == 0 &&
+                          metadata_is_valid(command->metadata);
+    out->outcome = is_valid ? carry_out(&step, index) : COMMAND_REFUSED;
     if (out->outcome == COMMAND_OK && records->rc == 0) {
         answer(&step, &chat->applier, out);
     }

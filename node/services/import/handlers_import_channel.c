@@ -11,6 +11,7 @@
 #include "raftogram/v1/import.pb-c.h"
 #include "services/accounts/accounts.h"
 #include "services/import/node_space.h"
+#include "services/metadata/metadata.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -34,6 +35,9 @@ static const char *find_fault(const Request *request)
     }
     if (!import_is_text(bytes_of_text(request->topic), CONVERSATION_TOPIC_BYTES_MAX)) {
         return "topic must be at most 1024 bytes";
+    }
+    if (kind != IMPORT_PRIVATE && (request->n_metadata > 0 || request->shares_reads)) {
+        return "metadata and shares_reads need the kind PRIVATE";
     }
     if (request->oldest_unix_ms < 0) {
         return "oldest_unix_ms must not be negative";
@@ -92,6 +96,10 @@ static bool prepare_command(struct work *work, struct bytes value)
 {
     const Request *request = (const void *)work->call->request;
     const struct dispatch_caller *caller = &work->call->caller;
+    SCOPED(buf) metadata = {};
+    if (!metadata_prepare(work, &request->base, &metadata)) {
+        return false;
+    }
     uint8_t random[PRIVATE_ID_RANDOM_BYTES];
     char id[PRIVATE_ID_BYTES + 1] = PRIVATE_ID_PREFIX;
     random_bytes(random, sizeof(random));
@@ -104,6 +112,8 @@ static bool prepare_command(struct work *work, struct bytes value)
         .name = bytes_of_text(name_of(request)),
         .author_id = bytes_of_text(caller->principal != NULL ? caller->principal->subject : ""),
         .value = value,
+        .metadata = buf_bytes(&metadata),
+        .shares_reads = request->shares_reads != 0,
         .reach = is_manager ? (uint8_t)claims_pack(CLAIMS_OF_MANAGER) : 0,
         .has_retention = true,
         .retention = node_default_retention(work->dispatch->node),
