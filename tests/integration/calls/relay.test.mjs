@@ -142,9 +142,9 @@ test('nothing passes to another call, another relay or a real socket', async (t)
 
 test('allocations and credentials end with a place in the call', async () => {
   const { channelId, ann, bob } = await startCall();
+  const [a, bobUdp, bobTcp] = [await allocate('tcp', ann), await allocate('udp', bob), await allocate('tcp', bob)];
   const silent = await open('tcp', ann);
   await silent.greet();
-  const [a, bobUdp, bobTcp] = [await allocate('tcp', ann), await allocate('udp', bob), await allocate('tcp', bob)];
   await call('ann', 'RemoveChannelMember', { channelId, userId: 'bob' });
   await until("the removed member's stream to close", () => bobTcp.isClosed);
   const dropped = await grown('dropped_unauthenticated');
@@ -193,7 +193,7 @@ test('media is dropped for a client that does not read, and over the rate limit'
     await new Promise((done) => a.socket.write(burst, done));
     return (await overRate()) > 0 && (await overQueue()) > 0;
   });
-  await assertPasses(b, a);
+  await assertPasses(b, await allocate('udp', bob));
   b.socket.resume();
   await until('media to pass again', () => {
     a.send(CHANNEL, 'end');
