@@ -1,4 +1,5 @@
 // "Mark all as read": the question, and the undo. The cluster's marks move at once, so the undo consists of overrides.
+// Conversations with customers stay unread: they are an agent's queue, and the customers would be shown "Seen".
 import { sentences, t, tn } from '../languages/translate.js';
 import { confirmed } from '../lib/confirm.js';
 import { part } from '../lib/dom.js';
@@ -44,8 +45,8 @@ export const markOf = (place) => ({
   last: place.at(-1)?.sequence,
 });
 
-/** @param {Parts['channels']} channels */
-function question({ unread, totals }) {
+/** @type {(unread: {unread: number}[], totals: {inbox: number}) => string} */
+function question(unread, totals) {
   const count = unread.reduce((sum, counts) => sum + counts.unread, 0);
   return sentences(
     unread.length > 0 && tn('This clears {count} unread message.', 'This clears {count} unread messages.', count),
@@ -92,7 +93,10 @@ function restore({ channels, attention }, marks, items, quietSinceMs, entries) {
 export async function askToReadAll(parts) {
   const { client, channels, attention, sidebar } = parts;
   if (document.getElementById('confirm-dialog')) return false;
-  const [{ unread }, { entries }, { overridden }] = [channels, overrides, session];
+  const isCleared = (/** @type {string} */ channelId) => !channels.about(channelId)?.hasEndUsers;
+  const unread = channels.unread.filter(({ channelId }) => isCleared(channelId));
+  const entries = overrides.entries.filter(([channelId]) => isCleared(channelId));
+  const { overridden } = session;
   const marks = new Map(unread.map((counts) => [counts.channelId, unreadPart(counts)]));
   const ends = slices.counts
     .values()
@@ -109,8 +113,8 @@ export async function askToReadAll(parts) {
       },
       () => {},
     );
-  if (!(await confirmed({ title: t('Mark all as read?'), text: question(channels), action: t('Mark as read') })))
-    return false;
+  const text = question(unread, channels.totals);
+  if (!(await confirmed({ title: t('Mark all as read?'), text, action: t('Mark as read') }))) return false;
 
   const known = found; // a later response may lack what is marked now
   const cleared = [...overridden, ...(known?.items ?? [])];

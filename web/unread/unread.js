@@ -121,7 +121,8 @@ export function startUnread(parts) {
   );
   showBadge(parts);
   follow(() => {
-    part('read-all-button').hidden = channels.unread.length + channels.totals.inbox === 0;
+    const hasUnread = channels.unread.some(({ channelId }) => !channels.about(channelId)?.hasEndUsers);
+    part('read-all-button').hidden = !hasUnread && channels.totals.inbox === 0;
   });
   part('read-all-button').addEventListener('click', () => withPanel(({ askToReadAll }) => askToReadAll(parts)));
   part('unread-button').addEventListener('click', () =>

@@ -141,3 +141,23 @@ test('an old conversation that is marked as unread counts on another device, unl
   await other.locator('#customers-count').waitFor({ state: 'hidden' });
   await other.waitForFunction(() => !document.title.includes('@'));
 });
+
+test('"Mark all as read" leaves the customers waiting', async () => {
+  const { channelId, say: write } = await scene.customer('waiting');
+  await write('Anybody?');
+  const { channel } = await scene.bob.call('CreatePrivateChannel', { name: 'Lunch', memberIds: ['ann'] }, RETRY);
+  await scene.bob.send({ channelId: channel.channelId, text: 'Noon?' });
+  const page = await scene.open(scene.ann, '#general');
+  await see(page, '#customers-count', '1');
+  await page.click('#read-all-button');
+  await see(page, '#confirm-dialog', 'It affects 1 conversation.');
+  await press(page, 'Mark as read', '#confirm-dialog');
+  await page.locator('#read-all-button').waitFor({ state: 'hidden' });
+  const unreadIds = async () =>
+    (await scene.ann.call('ListConversations', { unreadOnly: true }, RETRY)).conversations.map(
+      (conversation) => conversation.channel.channelId,
+    );
+  await until('the read mark', async () => !(await unreadIds()).includes(channel.channelId));
+  assert.ok((await unreadIds()).includes(channelId));
+  await see(page, '#customers-count', '1');
+});
