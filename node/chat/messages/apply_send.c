@@ -6,6 +6,7 @@
 #include "chat/attention/apply_attention.h"
 #include "chat/attention/mention_list.h"
 #include "chat/channels/apply_access.h"
+#include "chat/end_users/apply_end_users.h"
 #include "chat/files/apply_files.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
@@ -168,12 +169,35 @@ static int store_message(struct chat *chat, struct overlay_channel *channel,
     return rc == 0 ? store_complete(chat, channel, sender, &edit, client_id, out, outcome) : rc;
 }
 
+/* An end user's direct channel with a bot is only for their presses of its buttons, and it outlasts
+ * the channel that they shared. */
+static int refuse_end_user(struct chat *chat, const struct command *message,
+                           struct channel_access *access, enum command_outcome *outcome)
+{
+    struct record_access records = {.chat = chat};
+    access->channel->pins++;
+    const struct conversation conversation =
+        records_get_conversation(&records, apply_life_of(access->channel));
+    if ((conversation.flags & CONVERSATION_IS_DIRECT) != 0 &&
+        records_is_end_user(&records, message->author_id)) {
+        *outcome = COMMAND_IS_END_USER;
+    }
+    access->channel->pins--;
+    if (records.rc != 0 || *outcome == COMMAND_IS_END_USER) {
+        access->channel = NULL;
+    }
+    return records_finish(&records);
+}
+
 /* As apply_find_access(). Sets `*may_moderate` in a private channel, unless it is NULL. */
 static int find_channel(struct chat *chat, const uint8_t sender[ACCOUNT_KEY_BYTES],
                         const struct command *message, struct channel_access *out,
                         bool *may_moderate, enum command_outcome *outcome)
 {
-    const int rc = apply_find_access(chat, sender, message, CHANNEL_WRITE, out, outcome);
+    int rc = apply_find_access(chat, sender, message, CHANNEL_WRITE, out, outcome);
+    if (out->channel != NULL && out->facts.is_private && end_user_is_id(message->author_id)) {
+        rc = refuse_end_user(chat, message, out, outcome);
+    }
     if (out->channel == NULL || !out->facts.is_private || may_moderate == NULL) {
         return rc;
     }

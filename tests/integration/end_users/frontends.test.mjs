@@ -121,12 +121,17 @@ test('an end user gets only the files and pictures of their room', async () => {
   assert.deepEqual([await statusOfPicture('ann'), await statusOfPicture('bob')], [200, 404]);
 });
 
-test("an end user presses a bot's button, and the bot gets it", async () => {
+test("an end user presses a bot's button, which starts no conversation with the bot", async () => {
   const buttons = [{ actionId: 'rate', label: 'Good', value: '5' }];
   const { sequence } = await say('ann', room, 'How was it?', { buttons });
   const { channelId } = await call(customer.header, 'PressButton', { channelId: room, sequence, actionId: 'rate' });
   const [press] = (await call('ann', 'ReadHistory', { channelId })).messages;
   assert.deepEqual([press.authorId, press.interaction.value], [customer.userId, '5']);
+
+  const refused = 'FAILED_PRECONDITION IS_END_USER';
+  assert.equal(await outcomeOf(say(customer.header, channelId, 'just us')), refused);
+  assert.equal(await outcomeOf(call(customer.header, 'SendMessages', { messages: [{ channelId }] })), refused);
+  await say('ann', channelId, 'Thank you', { aboutChannelId: room });
 });
 
 test('a policy does not tell an end user who may post', async () => {
