@@ -25,6 +25,7 @@ const struct verb *const verbs_all[] = {
     &verb_inbox,
     &verb_pin,
     &verb_file,
+    &verb_call,
     &verb_hook,
     &verb_app,
     &verb_get,

@@ -16,6 +16,7 @@ extern const struct verb verb_create;
 extern const struct verb verb_send;
 extern const struct verb verb_dm;
 extern const struct verb verb_conversations;
+extern const struct verb verb_call;
 extern const struct verb verb_history;
 extern const struct verb verb_tail;
 extern const struct verb verb_search;

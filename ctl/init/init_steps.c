@@ -108,9 +108,33 @@ static void print_installer(const struct init_result *result)
     }
 }
 
+static void print_firewall(const struct init_cluster *cluster)
+{
+    size_t count = 0;
+    for (size_t i = cluster->old_count; i < cluster->node_count; i++) {
+        const struct init_node *node = &cluster->nodes[i];
+        if (node->host.is_loopback) {
+            continue;
+        }
+        if (count++ == 0) {
+            puts("Open these ports in the firewall. Calls use the UDP port, and fall back to TCP:");
+        }
+        printf("  %s: %d/tcp, %d/udp, %d/tcp", node->host.text, node->ports[INIT_HTTP],
+               node->ports[INIT_HTTP], node->ports[INIT_GRPC]);
+        if (node->ports[INIT_IRC] != 0) {
+            printf(", %d/tcp", node->ports[INIT_IRC]);
+        }
+        printf(" to clients; %d/tcp only to other nodes\n", node->ports[INIT_RAFT]);
+    }
+    if (count > 0) {
+        putchar('\n');
+    }
+}
+
 static void print_start(const struct init_result *result)
 {
     const struct init_cluster *cluster = result->cluster;
+    print_firewall(cluster);
     puts("1. Start each node:\n");
     print_installer(result);
     for (size_t i = cluster->old_count; i < cluster->node_count; i++) {
