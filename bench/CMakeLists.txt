@@ -20,4 +20,9 @@ add_executable(raftogram-irc-clients load/irc_clients_main.c)
 raftogram_target(raftogram-irc-clients)
 target_link_libraries(raftogram-irc-clients PRIVATE raftogram_bench)
 
-add_dependencies(raftogram-bench raftogram-clients raftogram-irc-clients) # bench/run needs all
+add_executable(raftogram-turn-clients load/turn_clients_main.c)
+raftogram_target(raftogram-turn-clients)
+target_link_libraries(raftogram-turn-clients PRIVATE raftogram_bench)
+
+# bench/run needs all of them.
+add_dependencies(raftogram-bench raftogram-clients raftogram-irc-clients raftogram-turn-clients)

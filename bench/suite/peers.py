@@ -2,13 +2,16 @@
 release, since Debian's are years older and much slower. Debian's packages of the others are only unpacked. All stay in
 the build directory: that needs no root, and starts no service."""
 
+import json
 import os
 import pathlib
 import shutil
 import subprocess
+import sys
 from collections.abc import Callable, Iterable
 
 from clusters import Failure
+from connection_clients import Result
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RELEASES = {"etcd": "go.etcd.io/etcd/server/v3@v3.7.5", "nats-server": "github.com/nats-io/nats-server/v2@v2.15.4"}
@@ -19,6 +22,24 @@ def run(command: list[str | pathlib.Path], folder: pathlib.Path) -> None:
     ended = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
     if ended.returncode != 0:
         raise Failure(f"{' '.join(map(str, command))}: {(ended.stdout + ended.stderr).strip()[-600:]}")
+
+
+def run_in_loopback(script: str, *arguments: str | pathlib.Path) -> list[Result]:
+    """Runs a script, which calls start_loopback() and prints its rounds, in a network of its own. Its children end with
+    it."""
+    user = ["--map-current-user", "--keep-caps"] if os.geteuid() else []
+    ended = subprocess.run(["unshare", *user, "--net", "--pid", "--kill-child", "--mount-proc", sys.executable, "-B",
+                            script, *arguments], capture_output=True, text=True, check=False)
+    if ended.returncode != 0:
+        raise Failure(ended.stderr.strip()[-1000:])
+    return list(json.loads(ended.stdout))
+
+
+def start_loopback(folder: pathlib.Path) -> None:
+    """A new network has no route. It may have unconfigured tunnel interfaces."""
+    if len(pathlib.Path("/proc/net/route").read_text().splitlines()) > 1:
+        raise Failure("this must run in a network that has only loopback")
+    run([find(folder, "ip") or "ip", "link", "set", "lo", "up"], folder)
 
 
 def find_tool(name: str) -> str:

@@ -6,11 +6,9 @@ import asyncio
 import collections
 import itertools
 import json
-import os
 import pathlib
 import secrets
 import statistics
-import subprocess
 import sys
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
@@ -164,7 +162,7 @@ async def compare(teams: tuple[Team, Team], options: Result) -> list[Result]:
 
 
 def run_isolated(folder: pathlib.Path, daemon: str, options: Result) -> list[Result]:
-    peers.run([peers.find(folder, "ip") or "ip", "link", "set", "lo", "up"], folder)
+    peers.start_loopback(folder)
     cluster, code = clusters.Raftogram(folder, daemon, nodes=1, settings=SETTINGS), secrets.token_hex()
     (cluster.folder / "setup-code").touch(0o600)
     (cluster.folder / "setup-code").write_text(code)
@@ -183,13 +181,7 @@ class Section(goals.Section):
                    "messages": 500 if is_quick else self.arguments.synapse_messages}
 
         def measure() -> list[Result]:
-            user = ["--map-current-user", "--keep-caps"] if os.geteuid() else []
-            ended = subprocess.run(["unshare", *user, "--net", "--pid", "--kill-child", "--mount-proc", sys.executable,
-                                    "-B", __file__, self.folder, self.daemon, json.dumps(options)],
-                                   capture_output=True, text=True, check=False)
-            if ended.returncode != 0:
-                raise Failure(ended.stderr.strip()[-1000:])
-            return list(json.loads(ended.stdout))
+            return peers.run_in_loopback(__file__, self.folder, self.daemon, json.dumps(options))
 
         return {**options, **goals.run_rows("synapse", {"team": measure}, say)}
 
