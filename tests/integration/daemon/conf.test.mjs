@@ -264,8 +264,8 @@ test('compose.demo.yaml and the file of the image configure three nodes of one c
   assert.deepEqual(nodes.map(([name]) => `${name}:8080`), targets);
   for (const [name, { environment, ports }] of nodes) {
     const told = environment.RAFTOGRAM_CLUSTER__PEERS.match(`node_id: ${name},.*?grpc_addr: "(.*?)", http_addr: "(.*?)"`);
-    assert.deepEqual(ports.slice(0, 2), [`${told[2]}:8080`, `${told[1]}:9000`], 'clients are told the published ports');
-    assert.deepEqual(ports.slice(2), [`127.0.0.1:${6666 + Number(name.at(-1))}:${environment.RAFTOGRAM_IRC__BIND_ADDR.split(':')[1]}`]);
+    assert.deepEqual(ports.slice(0, 3), [`${told[2]}:8080`, `${told[2]}:8080/udp`, `${told[1]}:9000`], 'clients are told the published ports');
+    assert.deepEqual(ports.slice(3), [`127.0.0.1:${6666 + Number(name.at(-1))}:${environment.RAFTOGRAM_IRC__BIND_ADDR.split(':')[1]}`]);
     assert.equal(environment.RAFTOGRAM_CLUSTER__NODE_ID, name);
     assert.ok(environment.RAFTOGRAM_HTTP__ALLOWED_HOSTS.includes(name));
     const { code, stderr } = await runDaemon(['-config', image, '-check-config'], { env: environment });

@@ -94,6 +94,7 @@ function writeFiles(dir, s3) {
     'setup-code': SETUP_CODE,
     'mail-credentials': 'chat:password',
     'oidc.secret': 'secret',
+    'turn-secret': 'secret',
     's3-credentials': credentials,
     'backup-credentials': credentials,
     'backup.key': read('tests/fuzz/corpus/age/key'),
