@@ -23,8 +23,9 @@
 #define WAIT_NS (2 * NS_PER_S)
 #define RETRY_NS (25 * NS_PER_MS)
 #define WAITING_MAX 512
-#define STREAM_QUEUE_BYTES_MAX (512u << 10) /* beyond which a client does not read its responses \
-                                             */
+#define STREAM_QUEUE_BYTES_MAX                                        \
+    (512u << 10) /* beyond which a client does not read its responses \
+                  */
 
 /* The error codes of RFC 8489 and RFC 8656. */
 enum {

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #define BATCH_MAX 64
-#define BATCHES_MAX 16 /* in one iteration */
+#define BATCHES_MAX 16                 /* in one iteration */
 #define RECEIVE_BUFFER_BYTES (2 << 20) /* the kernel lowers it to net.core.rmem_max */
 
 static_assert(sizeof(struct net_route) == 2 * sizeof(struct in6_addr) + 8);

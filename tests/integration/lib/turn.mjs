@@ -66,7 +66,7 @@ export function encode(type, attributes, key) {
 /** @param {Buffer} packet @returns {Response} */
 function decode(packet) {
   const attributes = new Map();
-  for (let at = HEADER_BYTES; at < packet.length; ) {
+  for (let at = HEADER_BYTES; at < packet.length;) {
     const size = packet.readUInt16BE(at + 2);
     attributes.set(packet.readUInt16BE(at), packet.subarray(at + 4, at + 4 + size));
     at += 4 + padded(size);
