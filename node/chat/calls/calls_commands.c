@@ -1,12 +1,12 @@
 /* COMMAND_CALL: people start, join and leave calls, and the leader removes those who must go. */
 #include "base/errors.h"
+#include "base/hex.h"
 #include "chat/calls/apply_call.h"
 #include "chat/channels/apply_access.h"
 #include "chat/command_type.h"
 #include "chat/messages/apply_send.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 /* ---- joining ---- */
@@ -67,8 +67,10 @@ static enum command_outcome announce(struct record_access *records, struct overl
                                      const struct call_change *change, struct command_result *out)
 {
     static const uint8_t no_mentions[] = {1};
-    char id[sizeof(CALL_MESSAGE_PREFIX) + 2 * sizeof(uint64_t)];
-    (void)snprintf(id, sizeof(id), CALL_MESSAGE_PREFIX "%016" PRIx64, apply_index(records->chat));
+    uint8_t index[sizeof(uint64_t)];
+    char id[sizeof(CALL_MESSAGE_PREFIX) + 2 * sizeof(index)] = CALL_MESSAGE_PREFIX;
+    store_u64_be(index, apply_index(records->chat));
+    (void)hex_write(index, sizeof(index), id + strlen(id));
     struct command message = {.kind = COMMAND_SEND_MESSAGE,
                               .timestamp_ms = command->timestamp_ms,
                               .author_id = change->who.user_id,

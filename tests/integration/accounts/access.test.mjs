@@ -226,6 +226,18 @@ const TABLE = {
     SetAssistantThread: { right: 'send', request: { channelId: 'a' }, on: unary },
     GetAssistantThreads: { right: 'read', request: { channelId: 'a' }, on: unary },
   },
+  'raftogram.v1.Calls': {
+    GetCall: { right: 'read', request: { channelId: 'a' }, on: unary },
+    ReadCalls: { right: 'read', request: { channelId: 'a', sequences: [1] }, on: unary },
+    JoinCall: { right: 'send', request: { channelId: 'a', callId: '1'.repeat(32) }, on: unary },
+    // These need a part in the call instead: see calls/calls.test.mjs.
+    LeaveCall: { right: null, request: {}, on: unary },
+    DeclineCall: { right: null, request: {}, on: unary },
+    SetCallMedia: { right: null, request: {}, on: unary },
+    SendCallSignal: { right: null, request: {}, on: unary },
+    WaitForCall: { right: null, request: {}, on: unary },
+    TestCalls: { right: 'users', request: {}, on: unary },
+  },
   'raftogram.v1.Push': {
     GetPushKey: { right: null, request: {}, on: unary },
     RegisterPush: { right: null, request: {}, on: unary },

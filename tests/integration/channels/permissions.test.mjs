@@ -26,6 +26,8 @@ files: {quota: 64MiB}`;
 // A trigger is looked up only in the caller's own channels, as private_access.test.mjs checks.
 // Only admins may call the last three, which the tests in groups/, holds/ and export/ cover.
 const WITHOUT_ROW = ['SetView', 'GetViews', 'GetUsers', 'ImportChannel', 'SetGroupChannels', 'SetHold', 'Export'];
+// These ask for a part in the call instead.
+WITHOUT_ROW.push('LeaveCall', 'DeclineCall', 'SetCallMedia', 'SendCallSignal', 'WaitForCall');
 
 // Most calls are refused, and their stack traces would cost much of the CPU time.
 Error.stackTraceLimit = 0;

@@ -33,6 +33,7 @@ const NO_SHORTCUT = 'NOT_FOUND SHORTCUT_NOT_FOUND';
 const NO_TRIGGER = 'NOT_FOUND TRIGGER_INVALID';
 const NO_STREAM = 'FAILED_PRECONDITION NOT_STREAMING';
 const NO_ASSISTANT = 'FAILED_PRECONDITION NOT_AN_ASSISTANT';
+const NO_CALL = '1'.repeat(32);
 const NOT_PUBLIC = 'FAILED_PRECONDITION NOT_PUBLIC';
 const NO_ACCOUNTS = 'FAILED_PRECONDITION ACCOUNTS_DISABLED';
 const TRIMMED = 'OUT_OF_RANGE CURSOR_TRIMMED';
@@ -148,6 +149,9 @@ const ON_CHANNEL = {
   StartAssistantThread: [[on(), NO_ASSISTANT, NO_ASSISTANT, NO_ASSISTANT]],
   SetAssistantThread: [[on({ rootSequence: 1 }), NO_ASSISTANT, NO_ASSISTANT, NO_ASSISTANT]],
   GetAssistantThreads: [[on({ rootSequences: [1] }), OK, FORBIDDEN, OK]],
+  GetCall: [[on(), OK, FORBIDDEN, OK]],
+  ReadCalls: [[on({ sequences: [1] }), OK, FORBIDDEN, OK]],
+  JoinCall: [[on({ callId: NO_CALL }), 'FAILED_PRECONDITION CALL_ENDED', FORBIDDEN, FORBIDDEN]],
   GetPresence: [[on(), OK, FORBIDDEN, OK]],
   SendSignal: [
     [on({ kind: 'typing' }), OK, FORBIDDEN, OK],
@@ -458,6 +462,11 @@ const ELSEWHERE = [
   'ImportChannel',
   'ImportMessages',
   'FindImported',
+  'LeaveCall',
+  'DeclineCall',
+  'SetCallMedia',
+  'SendCallSignal',
+  'WaitForCall',
 ];
 
 // Neither their requests nor their responses name a channel. Backup holds everything, as the manual says. What a
@@ -475,7 +484,7 @@ const UNRELATED =
   BeginTotp ConfirmTotp RemoveTotp SetCommands ListCommands SetAppFeatures ListApps
   SetRetentionPolicy GetRetentionPolicy PreviewRetentionPolicy ReleaseHold
   ProvisionUser DeprovisionUser ListProvisionedUsers ProvisionGroup ListProvisionedGroups GetProvisioningStatus
-  GetActivity SetGuest SetEndUser GetEndUser SetOrganization SetLinks GetOrganization GetLogo`.split(/\s+/);
+  GetActivity SetGuest SetEndUser GetEndUser SetOrganization SetLinks GetOrganization GetLogo TestCalls`.split(/\s+/);
 
 // `page`: must not mention the channel. `protocol`: serves the methods above.
 const ROUTES = {

@@ -125,6 +125,8 @@ mail: {url: "smtp://127.0.0.1:${relay.address().port}", from: chat@example.com}`
   await team.call(publisher, 'SendMessage', { channelId: directId, payload: base64('so far'), isStreaming: true });
   for (const rootSequence of [0, 1])
     await team.call(publisher, 'SetAssistantThread', { channelId: directId, rootSequence, title: 'Ships' });
+  const { participantId } = await team.call(ann, 'JoinCall', { channelId: directId });
+  await team.call(ann, 'LeaveCall', { channelId: directId, participantId });
 
   secrets.push((await enableTotp((method, request) => team.call(bob, method, request))).secret);
   const { token } = await team.call(ann, 'CreateToken', { name: 'script' });

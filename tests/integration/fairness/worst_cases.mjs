@@ -34,6 +34,7 @@ import {
   upload,
   words,
 } from './states.mjs';
+import { CALL_CASES } from './call_cases.mjs';
 import { STREAM_CASES } from './stream_cases.mjs';
 import { VIEW_CASES } from './view_cases.mjs';
 import { MIB, Person } from './workspace.mjs';
@@ -615,6 +616,7 @@ const writes = {
     return { request: { scheduledId: scheduled.scheduledId }, mayFail: ['NOT_FOUND'] };
   },
   ...VIEW_CASES,
+  ...CALL_CASES,
   ...STREAM_CASES,
   async RunCommand(member) {
     await newBot(member, 'runner');

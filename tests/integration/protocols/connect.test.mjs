@@ -77,7 +77,7 @@ describe('Connect', () => {
     assert.equal(json.json.messages[0].authorId, 'ann');
     const coded = await get(follower, HISTORY, { connect: 'v1', encoding: 'json', base64: '1', compression: 'gzip', message: gzipSync(message).toString('base64url') });
     assert.equal(coded.json.messages[0].authorId, 'ann');
-    for (const service of [MESSENGER, CLUSTER, ACCOUNTS, HOOKS, PUSH, IMPORT, KV, registry.getService('raftogram.v1.Apps')]) {
+    for (const service of [MESSENGER, CLUSTER, ACCOUNTS, HOOKS, PUSH, IMPORT, KV, registry.getService('raftogram.v1.Apps'), registry.getService('raftogram.v1.Calls')]) {
       for (const method of service.methods.filter(({ methodKind }) => methodKind === 'unary')) {
         const { status, headers } = await get(leader, `/${service.typeName}/${method.name}`, { encoding: 'json', message: '{}' });
         if (method.idempotency === 1) assert.notEqual(status, 405, method.name);

@@ -4,7 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Client } from '../lib/messenger.mjs';
 
-const SERVICES = ['', 'raftogram.v1.Messenger', 'raftogram.v1.Hooks', 'raftogram.v1.Push', 'raftogram.v1.Apps', 'raftogram.v1.Import', 'phalanx.KV'];
+const SERVICES = ['', 'raftogram.v1.Messenger', 'raftogram.v1.Hooks', 'raftogram.v1.Push', 'raftogram.v1.Apps', 'raftogram.v1.Calls', 'raftogram.v1.Import', 'phalanx.KV'];
 
 class Watch {
   constructor(node, service) {

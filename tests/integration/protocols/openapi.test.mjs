@@ -35,7 +35,7 @@ describe('the OpenAPI document', () => {
 
   test('has each unary method of the services for clients, with its comment', () => {
     const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, readFileSync(join(BUILD, 'proto/gen/descriptors.bin'))));
-    const methods = ['raftogram.v1.Messenger', 'raftogram.v1.Cluster', 'raftogram.v1.Accounts', 'raftogram.v1.Hooks', 'raftogram.v1.Push', 'raftogram.v1.Apps', 'raftogram.v1.Import', 'phalanx.KV']
+    const methods = ['raftogram.v1.Messenger', 'raftogram.v1.Cluster', 'raftogram.v1.Accounts', 'raftogram.v1.Hooks', 'raftogram.v1.Push', 'raftogram.v1.Apps', 'raftogram.v1.Calls', 'raftogram.v1.Import', 'phalanx.KV']
       .flatMap((name) => registry.getService(name).methods).filter(({ methodKind }) => methodKind === 'unary');
     const paths = Object.keys(document.paths).filter((path) => /^\/(raftogram|phalanx)\./.test(path));
     assert.deepEqual(paths.sort(), methods.map((method) => `/${method.parent.typeName}/${method.name}`).sort());

@@ -44,7 +44,7 @@ for (const version of ['v1', 'v1alpha']) {
     test('every service is listed', async () => {
       const [answer] = await ask([{ list_services: '*' }]);
       const names = answer.list_services_response.service.map((service) => service.name);
-      for (const name of ['raftogram.v1.Messenger', 'raftogram.v1.Cluster', 'raftogram.v1.Accounts', 'raftogram.v1.Hooks', 'raftogram.v1.Push', 'raftogram.v1.Apps', 'raftogram.v1.Import', 'phalanx.KV', 'grpc.health.v1.Health', `grpc.reflection.${version}.ServerReflection`]) {
+      for (const name of ['raftogram.v1.Messenger', 'raftogram.v1.Cluster', 'raftogram.v1.Accounts', 'raftogram.v1.Hooks', 'raftogram.v1.Push', 'raftogram.v1.Apps', 'raftogram.v1.Calls', 'raftogram.v1.Import', 'phalanx.KV', 'grpc.health.v1.Health', `grpc.reflection.${version}.ServerReflection`]) {
         assert.ok(names.includes(name), `${name} in ${names}`);
       }
       // Node to node is another listener's.

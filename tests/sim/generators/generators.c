@@ -7,6 +7,7 @@ extern const struct generator admin_events_generator;
 extern const struct generator apps_generator;
 extern const struct generator attachments_generator;
 extern const struct generator attention_generator;
+extern const struct generator calls_generator;
 extern const struct generator channel_names_generator;
 extern const struct generator channels_generator;
 extern const struct generator cluster_generator;
@@ -87,5 +88,6 @@ const struct generator *const team_generators[] = {
     &metadata_generator,
     &global_hooks_generator,
     &end_users_generator,
+    &calls_generator,
     NULL,
 };

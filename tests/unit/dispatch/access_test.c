@@ -239,6 +239,15 @@ static const struct method_case {
     {DISPATCH_GET_END_USER, "{\"subject\":\"customer\"}", AUTH_USERS | AUTH_PRIVATE_ACCESS},
     {DISPATCH_SET_CHANNEL_METADATA, "", AUTH_READ}, /* tests/integration/metadata/ */
     {DISPATCH_LIST_CONVERSATIONS, "{}", 0},
+    {DISPATCH_GET_CALL, "{\"channelId\":\"a\"}", AUTH_READ},
+    {DISPATCH_READ_CALLS, "{\"channelId\":\"a\",\"sequences\":[1]}", AUTH_READ},
+    {DISPATCH_JOIN_CALL, "", AUTH_SEND}, /* these seven: tests/integration/calls/ */
+    {DISPATCH_LEAVE_CALL, "", 0},
+    {DISPATCH_DECLINE_CALL, "", 0},
+    {DISPATCH_SET_CALL_MEDIA, "", 0},
+    {DISPATCH_SEND_CALL_SIGNAL, "", 0},
+    {DISPATCH_WAIT_FOR_CALL, "", 0},
+    {DISPATCH_TEST_CALLS, "", AUTH_USERS},
 };
 
 /* ---- the fixture: roles by name, and callers who have one ---- */

@@ -15,6 +15,7 @@
 #include "chat/assistants/assistant.h"
 #include "chat/attention/join_change.h"
 #include "chat/attention/upkeep.h"
+#include "chat/calls/call.h"
 #include "chat/channel_names/names.h"
 #include "chat/channels/claims.h"
 #include "chat/cluster/finalize.h"
@@ -944,6 +945,35 @@ static inline void samples_close_group_channel(struct chat *chat, int64_t now_ms
     buf_finish(&value);
 }
 
+/* The second join ends a direct call, and starts one in another channel. */
+static inline void samples_make_calls(struct chat *chat, int64_t now_ms)
+{
+    static const char people[] = "latecomer\0mover";
+    static const uint8_t request[CALL_REQUEST_BYTES];
+    const char *const ids[] = {"pv0000000000000000000000000000ca11",
+                               "pv0000000000000000000000000000ca12"};
+    struct buf entry = {0};
+    struct command_guard guard = {0};
+    account_subject_key(bytes_of_text("latecomer"), guard.subject);
+    for (size_t i = 0; i < RECORD_COUNT(ids); i++) {
+        command_encode(&(struct command){.kind = COMMAND_CREATE_PRIVATE,
+                                         .channel_id = bytes_of_text(ids[i]),
+                                         .payload = {people, sizeof(people)},
+                                         .flags = i == 0 ? CONVERSATION_IS_DIRECT : 0,
+                                         .guard = guard},
+                       &entry);
+        samples_take(chat, &entry, now_ms);
+        call_append_command(&(struct call_change){CALL_JOIN,
+                                                  .who = {bytes_of_text("latecomer"),
+                                                          .request = {request, sizeof(request)}},
+                                                  .channel_id = bytes_of_text(ids[i]),
+                                                  .claims = claims_pack(CLAIMS_OF_MEMBER)},
+                            &guard, &entry);
+        samples_take(chat, &entry, now_ms);
+    }
+    buf_finish(&entry);
+}
+
 static inline void samples_apply(struct samples *samples, struct store *store,
                                  const char *tests_dir, enum samples_extent extent)
 {
@@ -993,6 +1023,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_set_retention(samples->chat, samples->now_ms);
     samples_provision(samples->chat, samples->now_ms);
     samples_add_end_users(samples->chat, samples->now_ms);
+    samples_make_calls(samples->chat, samples->now_ms);
     if (extent == SAMPLES_HELD) {
         samples_hold(samples->chat, samples->now_ms);
     }
@@ -1138,6 +1169,27 @@ static inline void samples_sweep_views(struct samples *samples)
     }
 }
 
+/* Their participants are silent. */
+static inline void samples_end_calls(struct samples *samples)
+{
+    const struct record_key prefix = RECORD_PREFIX(running_call_record);
+    struct record_key key = {0};
+    SCOPED(buf) value = {};
+    while (chat_next_record(samples->chat, &prefix, &key, &value) == 0) {
+        struct key_parts at;
+        struct running_call call;
+        uint8_t removed[sizeof(call.version)];
+        struct buf entry = {0};
+        CHECK(record_key_parse(&running_call_record, record_key_bytes(&key), &at));
+        CHECK(RECORD_DECODE(running_call_record, buf_bytes(&value), &call) == 0);
+        store_u64(removed, call.version); /* its only change was the join */
+        call_append_command(&(struct call_change){CALL_SWEEP, at.life, call.sequence,
+                                                  .removed = {removed, sizeof(removed)}},
+                            NULL, &entry);
+        (void)samples_submit(samples, &entry);
+    }
+}
+
 /* Does what the leader would, until nothing is left to do, and flushes. */
 static inline void samples_run_jobs(struct samples *samples)
 {
@@ -1151,6 +1203,7 @@ static inline void samples_run_jobs(struct samples *samples)
     assert_int_equal(rc, ERR_NOT_FOUND);
     samples_sweep_streams(samples);
     samples_sweep_views(samples);
+    samples_end_calls(samples);
     while (samples_drop_stale_records(samples) || samples_sweep_files(samples) ||
            samples_sweep_inbox(samples) || samples_mark_guests(samples) ||
            samples_clean_up_moves(samples) || samples_follow_groups(samples)) {
