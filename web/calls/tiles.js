@@ -144,7 +144,7 @@ function videoTile(participation, { userId, participantId }, source) {
  * @param {Participation} participation
  */
 export function makeTiles(participation) {
-  const people = make('ul', { class: 'call-people', tabindex: '0', 'aria-label': t('People in the call') });
+  const people = make('ul', { class: 'call-people', 'aria-label': t('People in the call') });
   const stage = make('div', { class: 'call-stage' });
   const participants = () => (participation.hasEnded.value ? [] : (participation.call.value?.participants ?? []));
   /** @type {(participant: Participant, source: 'camera' | 'screen') => [string, () => HTMLElement]} */
