@@ -34,7 +34,7 @@ async function carriesData(url, ends) {
   const connections = [];
   try {
     for (const { username, credential } of ends) {
-      const iceServers = [{ urls: url, username, credential }];
+      const iceServers = [{ urls: [url], username, credential }];
       connections.push(new RTCPeerConnection({ iceServers, iceTransportPolicy: 'relay' }));
     }
     const [first, second] = connections;

@@ -6,6 +6,7 @@ import { until } from '../../integration/lib/cluster.mjs';
 import { findings } from '../lib/axe.mjs';
 import { shot } from '../lib/browser.mjs';
 import { RETRY, office, see } from '../lib/office.mjs';
+import { toggleNotices } from '../lib/sidebar.mjs';
 
 const scene = office();
 const PHONE = { viewport: { width: 360, height: 700 } };
@@ -72,6 +73,31 @@ test('the ring stops when another device answers, and a call that is given up is
   await hangUp();
   await gone(page, '.ring');
   await see(page, 'call-card', 'Missed call');
+});
+
+test('a tab in the background notifies of the ring once, and replaces that when the call is missed', async () => {
+  const page = await scene.open(scene.root, '#general');
+  await page.evaluate(() => {
+    window.told = [];
+    window.Notification = class {
+      static permission = 'granted';
+
+      static requestPermission = async () => 'granted';
+
+      constructor(title) {
+        window.told.push(title);
+      }
+
+      close = () => window.told.push('closed');
+    };
+  });
+  await toggleNotices(page);
+  await page.evaluate(() => Object.assign(document, { hasFocus: () => false }) && null);
+  const hangUp = await join(scene.bob, await openDirect(scene.bob, 'root'));
+  await page.waitForFunction(() => window.told.length > 0);
+  await hangUp();
+  await page.waitForFunction(() => window.told.length > 2);
+  assert.deepEqual(await page.evaluate(() => window.told), ['bob is calling you', 'closed', 'Missed call from bob']);
 });
 
 test('with do not disturb it rings without a sound, and ends in time without a connection', async () => {
