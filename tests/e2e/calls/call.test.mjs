@@ -4,7 +4,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { isInLoopback } from '../../integration/lib/loopback.mjs';
 import { findings } from '../lib/axe.mjs';
-import { WITHOUT_WORKER, assertNoComplaints } from '../lib/browser.mjs';
+import { WITHOUT_WORKER, assertNoComplaints, visit } from '../lib/browser.mjs';
 import {
   enterCall,
   hears,
@@ -16,6 +16,8 @@ import {
   receives,
 } from '../lib/calls.mjs';
 import { RETRY, press, see } from '../lib/office.mjs';
+import { Shipped } from '../lib/shipped.mjs';
+import { fromAccountMenu } from '../lib/sidebar.mjs';
 import { SETUP_CODE, Team, join } from '../lib/team.mjs';
 
 function tests() {
@@ -168,9 +170,56 @@ function tests() {
 
     const [page] = await callOf(guest);
     await see(page, '.call-person', 'bob');
-    await page.click('#account-button');
+    await fromAccountMenu(page, '#name-button');
     await press(page, 'Log out');
     await hasLeft('gus');
+  });
+
+  test('the ninth person and the fifth camera are told so; a page that is cut off stops sending', async (t) => {
+    const cluster = await Shipped.start({ size: 1 });
+    t.after(() => cluster.destroy());
+    const url = cluster.urlOf(cluster.nodes[0]);
+    const call = async (method, body) => {
+      const request = { method: 'POST', headers: { 'content-type': 'application/json' } };
+      const response = await fetch(`${url}raftogram.v1.${method}`, {
+        ...request,
+        body: JSON.stringify({ channelId: 'hall', ...body }),
+      });
+      assert.equal(response.status, 200, method);
+      return response.json();
+    };
+    await call('Messenger/CreateChannel');
+    const page = await visit(browser, `${url}#hall`, { name: 'ann', ...WITHOUT_WORKER });
+    pages.push(page);
+    await page.evaluate(observeCalls);
+    await page.locator('#call-button').waitFor();
+    const others = [];
+    for (const userId of 'abcdefgh')
+      others.push({ userId, participantId: (await call('Calls/JoinCall', { userId })).participantId });
+    await enterCall(page);
+    await see(page, '.call-note', 'The call is full.');
+    await until('the microphone to be released', () => isReleased(page));
+
+    for (const other of others.splice(4)) await call('Calls/LeaveCall', other);
+    for (const other of others) await call('Calls/SetCallMedia', { ...other, hasCamera: true });
+    await enterCall(page);
+    await page.locator('.call-tile').nth(3).waitFor();
+    await pressInCall(page, 'Start camera');
+    await see(page, '.call-note', 'Four cameras are on already');
+
+    const sends = (count) => window.connections.filter((each) => each.getSenders()[0]?.track).length === count;
+    await page.waitForFunction(sends, 4);
+    const app = await page.evaluateHandle(() => window.importApp());
+    await cluster.kill(0);
+    await page.waitForFunction(({ client }) => client.state !== 'open', app);
+    await page.evaluate(() => {
+      const now = performance.now.bind(performance);
+      performance.now = () => now() + 31000;
+    });
+    await see(page, '.call-problems', 'nobody hears or sees you');
+    await page.waitForFunction(sends, 0);
+    await pressInCall(page, 'Leave call');
+    assert.ok(await isReleased(page));
   });
 }
 

@@ -41,14 +41,14 @@ export class Firefox {
   #calls = [];
 
   // Keeps its profile in `folder`, and ends with the test `t`.
-  static async start(t, folder) {
+  static async start(t, folder, preferences = {}) {
     const firefox = new Firefox();
     const proxy = createServer((socket) => socket.destroy());
     await once(proxy.listen(0, '127.0.0.1'), 'listening');
     mkdirSync(folder);
     writeFileSync(
       join(folder, 'user.js'),
-      Object.entries(offline(proxy.address().port))
+      Object.entries({ ...offline(proxy.address().port), ...preferences })
         .map(([name, value]) => `user_pref("${name}", ${JSON.stringify(value)});\n`)
         .join(''),
     );
