@@ -33,10 +33,6 @@ const BITRATES = { camera: { each: 800e3, total: 1600e3 }, screen: { each: 1200e
 /** @param {Source} source */
 const kindOf = (source) => (source === 'microphone' ? 'audio' : 'video');
 
-// Every browser has VP8 (RFC 7742). A list of all codecs would double the size of each signal.
-const videoCodecs = () =>
-  RTCRtpReceiver.getCapabilities?.('video')?.codecs.filter(({ mimeType }) => /\/(VP8|rtx)$/i.test(mimeType)) ?? [];
-
 export class Pair {
   /** @type {{value: PairView}} */
   view = signal({ link: 'connecting', isSpeaking: false, isSpokenTo: false, isMuted: false, unheard: [] });
@@ -72,10 +68,8 @@ export class Pair {
     this.#connection.addEventListener('icecandidate', ({ candidate }) => candidate && this.#gathered(candidate));
     this.#connection.addEventListener('connectionstatechange', () => this.check());
     if (!isOfferer) return;
-    for (const source of SOURCES) {
-      const transceiver = this.#connection.addTransceiver(kindOf(source));
-      if (source !== 'microphone') transceiver.setCodecPreferences?.(videoCodecs());
-    }
+    // No setCodecPreferences(): Chromium cannot parse the offer that Firefox makes after it.
+    for (const source of SOURCES) this.#connection.addTransceiver(kindOf(source));
     this.#enqueue(() => this.#offer());
   }
 

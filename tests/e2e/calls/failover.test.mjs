@@ -61,13 +61,17 @@ async function run(t) {
   const { token } = await register(decodeURIComponent(cluster.setupUrl.split('=').at(-1)), 'root');
   const { code } = await call('Accounts/CreateInvite', { roles: ['member'], maxUses: 3 }, token);
   const sessions = await Promise.all(PEOPLE.map((userId) => register(code, userId)));
-  const { channelId } = (await call('Messenger/CreatePrivateChannel', { name: 'room', memberIds: PEOPLE }, token)).channel;
+  const { channelId } = (await call('Messenger/CreatePrivateChannel', { name: 'room', memberIds: PEOPLE }, token))
+    .channel;
   const participants = async () => (await call('Calls/GetCall', { channelId }, token)).call.participants;
 
   const pages = [];
   for (const [i, userId] of PEOPLE.entries()) {
     const session = { token: sessions[i].token, expiresUnixMs: sessions[i].expiresUnixMs, userId };
-    const page = await visit(browser, `https://${cluster.nodes[i].httpAddr}/#${channelId}`, { session, ...WITHOUT_WORKER });
+    const page = await visit(browser, `https://${cluster.nodes[i].httpAddr}/#${channelId}`, {
+      session,
+      ...WITHOUT_WORKER,
+    });
     await page.evaluate(observeCalls, { isTlsOnly: true });
     await page.evaluate(measureGaps);
     pages.push(page);
