@@ -46,8 +46,8 @@ usage: ./do COMMAND [ARGUMENT...]
                    channels attention accounts people files hooks push search import presence cluster kv, or another folder
   test STAGE...    whole stages: unit layers format integration clients e2e webkit compat kubernetes
                    chaos mutants asan tsan integration_asan package hosts lint; only on request: chart
-                   keycloak. Or a part of one: integration, clients or e2e with :quick or :long; lint:code,
-                   lint:scripts
+                   keycloak webrtc. Or a part of one: integration, clients or e2e with :quick or :long;
+                   lint:code, lint:scripts
   test --shard K/N STAGE...
                    of the files of integration, clients, e2e or lint, only every Nth, from the Kth on
   test --keep-going ...

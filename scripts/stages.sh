@@ -12,7 +12,7 @@ REST_STEPS=(webkit chaos kubernetes clients:long compat integration:long e2e:lon
 SHARD=() # the option --shard and its value
 
 known_stages() {
-    printf '%s\n' "${QUICK_STEPS[@]%:*}" "${REST_STEPS[@]%:*}" chart keycloak | awk '!seen[$0]++' | xargs
+    printf '%s\n' "${QUICK_STEPS[@]%:*}" "${REST_STEPS[@]%:*}" chart keycloak webrtc | awk '!seen[$0]++' | xargs
 }
 
 # run_ctest BUILD_DIRECTORY [ARG...]: with more jobs than CPUs, because many tests wait for timers or the disk.
@@ -169,6 +169,11 @@ stage_chart() {
 # Single sign-on with the real Keycloak. Runs only on request, because that is a download of 170 MB and needs Java.
 stage_keycloak() {
     run_files keycloak "$BUILD" ''
+}
+
+# Calls with Firefox, aiortc and coturn. Runs only on request, because Debian's coturn package starts a service.
+stage_webrtc() {
+    run_files webrtc "$BUILD" ''
 }
 
 # Only the test uses ccache, not `./do release`. debhelper changes HOME, which would hide the cache.

@@ -1045,11 +1045,12 @@ export interface Methods {
   ImportChannel: [{ sourceKey?: string; kind?: 'PUBLIC' | 'PRIVATE' | 'DIRECT'; channelId?: string; name?: string;
     topic?: string; memberIds?: ReadonlyArray<string>; isArchived?: boolean; oldestUnixMs?: string | number;
     messageCount?: string | number; messageBytes?: string | number; dryRun?: boolean; createdIndex?: string | number;
-    removesMembers?: boolean; reportsSpace?: boolean }, { channelId: string; kind: 'PUBLIC' | 'PRIVATE' | 'DIRECT';
-    created: boolean; isDeleted: boolean; refusedMemberCount: number; maxPayloadBytes: number; maxFileBytes: string;
-    isComplete: boolean; webUrl: string; fileQuotaBytes: string; storedFileBytes: string; isTrashed: boolean;
-    isMadePrivate: boolean; privateChannelId: string; hidesPrivateChannels: boolean; space: { nodeId: string;
-    freeBytes: string; storeFreeBytes: string; hasSearch: boolean; hasFilesInS3: boolean; hasBackups: boolean;
+    removesMembers?: boolean; reportsSpace?: boolean; metadata?: Record<string, string>; sharesReads?: boolean },
+    { channelId: string; kind: 'PUBLIC' | 'PRIVATE' | 'DIRECT'; created: boolean; isDeleted: boolean;
+    refusedMemberCount: number; maxPayloadBytes: number; maxFileBytes: string; isComplete: boolean; webUrl: string;
+    fileQuotaBytes: string; storedFileBytes: string; isTrashed: boolean; isMadePrivate: boolean;
+    privateChannelId: string; hidesPrivateChannels: boolean; space: { nodeId: string; freeBytes: string;
+    storeFreeBytes: string; hasSearch: boolean; hasFilesInS3: boolean; hasBackups: boolean;
     hasBackupsOnDataDisk: boolean; unusedBytes: string } }];
   ImportMessages: [{ channelId?: string; messages?: ReadonlyArray<{ sourceKey?: string; authorId?: string;
     timestampUnixMs?: string | number; payload?: string; parentKey?: string; alsoInChannel?: boolean;

@@ -20,6 +20,7 @@
 #include "search/search.h"
 #include "services/agreement/agreement.h"
 #include "services/backups/backups.h"
+#include "services/calls/calls.h"
 #include "services/cluster/cluster.h"
 #include "services/files/files.h"
 #include "services/hooks/hooks.h"
@@ -57,6 +58,7 @@ static void post_event(void *context, struct peer_event *event)
     struct daemon *daemon = context;
     if (event->kind == PEER_EVENT_DIAL_UP) {
         keyring_greet(daemon->dispatch, event->peer); /* ahead of the node's first message */
+        calls_greet(daemon->dispatch, event->peer);
     }
     node_post_event(daemon->node, event);
 }
@@ -139,7 +141,8 @@ static void take_note(void *context, raft_member from, struct bytes note)
     if (!dispatch_verify_take_note(context, from, note) &&
         !cluster_take_erasure_note(context, from, note) &&
         !cluster_take_report(context, from, note) && !agreement_take_note(context, from, note) &&
-        !keyring_take_note(context, note) && !provisioning_take_note(context, from, note)) {
+        !keyring_take_note(context, note) && !provisioning_take_note(context, from, note) &&
+        !calls_take_note(context, from, note)) {
         dispatch_take_note(context, from, note);
     }
 }
@@ -340,6 +343,7 @@ static int create_dispatch(struct daemon *daemon)
     const struct job_settings settings = {
         .max_clock_offset_ms = (int64_t)(config->raft.max_clock_offset_ns / NS_PER_MS),
         .find_claims = scheduled_find_claims,
+        .review_participant = calls_review_participant,
         .context = daemon->dispatch,
     };
     job_runner_configure(daemon->job_runner, settings);

@@ -32,7 +32,7 @@ export default [
   },
   // The end-to-end tests pass functions to the browser.
   {
-    files: ['web/**', 'examples/*/public/**', 'tests/{e2e,keycloak,webkit}/**'],
+    files: ['web/**', 'examples/*/public/**', 'tests/{e2e,keycloak,webkit,webrtc}/**'],
     languageOptions: { globals: globals.browser },
   },
 ];

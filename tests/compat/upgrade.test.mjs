@@ -177,6 +177,8 @@ test(`the methods of a new format are refused beside ${release.name}, and work a
   const metadata = { order: '4711' };
   const calls = Object.entries({
     GetHold: { holdId: 'case' },
+    GetCall: { channelId: 'a' },
+    JoinCall: { channelId: 'a' },
     SetEndUser: { subject: 'customer:1' },
     Export: { format: 'html' },
     SendMessage: { ...edit, erasesEarlier: true },

@@ -221,9 +221,10 @@ type AccountsClient interface {
 	ListProvisionedGroups(ctx context.Context, in *ListProvisionedGroupsRequest, opts ...grpc.CallOption) (*ListProvisionedGroupsResponse, error)
 	// Says whether SCIM is on, and why its latest requests have failed. The nodes keep that in memory.
 	GetProvisioningStatus(ctx context.Context, in *GetProvisioningStatusRequest, opts ...grpc.CallOption) (*GetProvisioningStatusResponse, error)
-	// Counts the stored messages of all channels and conversations, in each of the latest 12 weeks. Everything that has
-	// a sequence counts, so also an edit or a reaction. An imported message counts in the week of its own time. What
-	// retention has removed, or is in a deleted channel, does not count. The cost grows with the number of channels.
+	// Counts the stored messages of the team's channels and conversations, in each of the latest 12 weeks. Everything
+	// that has a sequence counts, so also an edit or a reaction. An imported message counts in the week of its own time.
+	// What retention has removed does not count, nor does a deleted channel or one that has ever had an end user. The
+	// cost grows with the number of channels that count.
 	GetActivity(ctx context.Context, in *GetActivityRequest, opts ...grpc.CallOption) (*GetActivityResponse, error)
 	// Replaces the organization's name and logo. Everybody who can reach the server sees them.
 	SetOrganization(ctx context.Context, in *SetOrganizationRequest, opts ...grpc.CallOption) (*OrganizationResponse, error)
@@ -1090,9 +1091,10 @@ type AccountsServer interface {
 	ListProvisionedGroups(context.Context, *ListProvisionedGroupsRequest) (*ListProvisionedGroupsResponse, error)
 	// Says whether SCIM is on, and why its latest requests have failed. The nodes keep that in memory.
 	GetProvisioningStatus(context.Context, *GetProvisioningStatusRequest) (*GetProvisioningStatusResponse, error)
-	// Counts the stored messages of all channels and conversations, in each of the latest 12 weeks. Everything that has
-	// a sequence counts, so also an edit or a reaction. An imported message counts in the week of its own time. What
-	// retention has removed, or is in a deleted channel, does not count. The cost grows with the number of channels.
+	// Counts the stored messages of the team's channels and conversations, in each of the latest 12 weeks. Everything
+	// that has a sequence counts, so also an edit or a reaction. An imported message counts in the week of its own time.
+	// What retention has removed does not count, nor does a deleted channel or one that has ever had an end user. The
+	// cost grows with the number of channels that count.
 	GetActivity(context.Context, *GetActivityRequest) (*GetActivityResponse, error)
 	// Replaces the organization's name and logo. Everybody who can reach the server sees them.
 	SetOrganization(context.Context, *SetOrganizationRequest) (*OrganizationResponse, error)

@@ -339,8 +339,11 @@ type ImportChannelRequest struct {
 	// as refused. Once people have used the channel, it needs `conversations: [manage]`.
 	RemovesMembers bool `protobuf:"varint,13,opt,name=removes_members,json=removesMembers,proto3" json:"removes_members,omitempty"`
 	ReportsSpace   bool `protobuf:"varint,14,opt,name=reports_space,json=reportsSpace,proto3" json:"reports_space,omitempty"` // only in a dry run: asks for `space`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Only with PRIVATE, and only a new channel gets them. As in CreatePrivateChannel.
+	Metadata      map[string]string `protobuf:"bytes,15,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	SharesReads   bool              `protobuf:"varint,16,opt,name=shares_reads,json=sharesReads,proto3" json:"shares_reads,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ImportChannelRequest) Reset() {
@@ -467,6 +470,20 @@ func (x *ImportChannelRequest) GetRemovesMembers() bool {
 func (x *ImportChannelRequest) GetReportsSpace() bool {
 	if x != nil {
 		return x.ReportsSpace
+	}
+	return false
+}
+
+func (x *ImportChannelRequest) GetMetadata() map[string]string {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+func (x *ImportChannelRequest) GetSharesReads() bool {
+	if x != nil {
+		return x.SharesReads
 	}
 	return false
 }
@@ -1349,7 +1366,7 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\x12ImportUserResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
 	"\acreated\x18\x02 \x01(\bR\acreated\x12\x1b\n" +
-	"\tis_erased\x18\x03 \x01(\bR\bisErased\"\xa4\x04\n" +
+	"\tis_erased\x18\x03 \x01(\bR\bisErased\"\xd2\x05\n" +
 	"\x14ImportChannelRequest\x12\x1d\n" +
 	"\n" +
 	"source_key\x18\x01 \x01(\tR\tsourceKey\x12;\n" +
@@ -1369,7 +1386,12 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\adry_run\x18\v \x01(\bR\x06dryRun\x12#\n" +
 	"\rcreated_index\x18\f \x01(\x04R\fcreatedIndex\x12'\n" +
 	"\x0fremoves_members\x18\r \x01(\bR\x0eremovesMembers\x12#\n" +
-	"\rreports_space\x18\x0e \x01(\bR\freportsSpace\"+\n" +
+	"\rreports_space\x18\x0e \x01(\bR\freportsSpace\x12L\n" +
+	"\bmetadata\x18\x0f \x03(\v20.raftogram.v1.ImportChannelRequest.MetadataEntryR\bmetadata\x12!\n" +
+	"\fshares_reads\x18\x10 \x01(\bR\vsharesReads\x1a;\n" +
+	"\rMetadataEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"+\n" +
 	"\x04Kind\x12\n" +
 	"\n" +
 	"\x06PUBLIC\x10\x00\x12\v\n" +
@@ -1500,7 +1522,7 @@ func file_raftogram_v1_import_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_import_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_raftogram_v1_import_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_raftogram_v1_import_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_raftogram_v1_import_proto_goTypes = []any{
 	(ImportChannelRequest_Kind)(0), // 0: raftogram.v1.ImportChannelRequest.Kind
 	(ImportResult_Outcome)(0),      // 1: raftogram.v1.ImportResult.Outcome
@@ -1516,33 +1538,35 @@ var file_raftogram_v1_import_proto_goTypes = []any{
 	(*ImportMessagesResponse)(nil), // 11: raftogram.v1.ImportMessagesResponse
 	(*FindImportedRequest)(nil),    // 12: raftogram.v1.FindImportedRequest
 	(*FindImportedResponse)(nil),   // 13: raftogram.v1.FindImportedResponse
-	nil,                            // 14: raftogram.v1.ImportedMessage.MetadataEntry
-	(*Mentioned)(nil),              // 15: raftogram.v1.Mentioned
+	nil,                            // 14: raftogram.v1.ImportChannelRequest.MetadataEntry
+	nil,                            // 15: raftogram.v1.ImportedMessage.MetadataEntry
+	(*Mentioned)(nil),              // 16: raftogram.v1.Mentioned
 }
 var file_raftogram_v1_import_proto_depIdxs = []int32{
 	0,  // 0: raftogram.v1.ImportChannelRequest.kind:type_name -> raftogram.v1.ImportChannelRequest.Kind
-	0,  // 1: raftogram.v1.ImportChannelResponse.kind:type_name -> raftogram.v1.ImportChannelRequest.Kind
-	6,  // 2: raftogram.v1.ImportChannelResponse.space:type_name -> raftogram.v1.NodeSpace
-	15, // 3: raftogram.v1.ImportedMessage.mentioned:type_name -> raftogram.v1.Mentioned
-	7,  // 4: raftogram.v1.ImportedMessage.reactions:type_name -> raftogram.v1.ImportedReaction
-	14, // 5: raftogram.v1.ImportedMessage.metadata:type_name -> raftogram.v1.ImportedMessage.MetadataEntry
-	8,  // 6: raftogram.v1.ImportMessagesRequest.messages:type_name -> raftogram.v1.ImportedMessage
-	1,  // 7: raftogram.v1.ImportResult.outcome:type_name -> raftogram.v1.ImportResult.Outcome
-	10, // 8: raftogram.v1.ImportMessagesResponse.results:type_name -> raftogram.v1.ImportResult
-	8,  // 9: raftogram.v1.FindImportedRequest.messages:type_name -> raftogram.v1.ImportedMessage
-	2,  // 10: raftogram.v1.Import.ImportUser:input_type -> raftogram.v1.ImportUserRequest
-	4,  // 11: raftogram.v1.Import.ImportChannel:input_type -> raftogram.v1.ImportChannelRequest
-	9,  // 12: raftogram.v1.Import.ImportMessages:input_type -> raftogram.v1.ImportMessagesRequest
-	12, // 13: raftogram.v1.Import.FindImported:input_type -> raftogram.v1.FindImportedRequest
-	3,  // 14: raftogram.v1.Import.ImportUser:output_type -> raftogram.v1.ImportUserResponse
-	5,  // 15: raftogram.v1.Import.ImportChannel:output_type -> raftogram.v1.ImportChannelResponse
-	11, // 16: raftogram.v1.Import.ImportMessages:output_type -> raftogram.v1.ImportMessagesResponse
-	13, // 17: raftogram.v1.Import.FindImported:output_type -> raftogram.v1.FindImportedResponse
-	14, // [14:18] is the sub-list for method output_type
-	10, // [10:14] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	14, // 1: raftogram.v1.ImportChannelRequest.metadata:type_name -> raftogram.v1.ImportChannelRequest.MetadataEntry
+	0,  // 2: raftogram.v1.ImportChannelResponse.kind:type_name -> raftogram.v1.ImportChannelRequest.Kind
+	6,  // 3: raftogram.v1.ImportChannelResponse.space:type_name -> raftogram.v1.NodeSpace
+	16, // 4: raftogram.v1.ImportedMessage.mentioned:type_name -> raftogram.v1.Mentioned
+	7,  // 5: raftogram.v1.ImportedMessage.reactions:type_name -> raftogram.v1.ImportedReaction
+	15, // 6: raftogram.v1.ImportedMessage.metadata:type_name -> raftogram.v1.ImportedMessage.MetadataEntry
+	8,  // 7: raftogram.v1.ImportMessagesRequest.messages:type_name -> raftogram.v1.ImportedMessage
+	1,  // 8: raftogram.v1.ImportResult.outcome:type_name -> raftogram.v1.ImportResult.Outcome
+	10, // 9: raftogram.v1.ImportMessagesResponse.results:type_name -> raftogram.v1.ImportResult
+	8,  // 10: raftogram.v1.FindImportedRequest.messages:type_name -> raftogram.v1.ImportedMessage
+	2,  // 11: raftogram.v1.Import.ImportUser:input_type -> raftogram.v1.ImportUserRequest
+	4,  // 12: raftogram.v1.Import.ImportChannel:input_type -> raftogram.v1.ImportChannelRequest
+	9,  // 13: raftogram.v1.Import.ImportMessages:input_type -> raftogram.v1.ImportMessagesRequest
+	12, // 14: raftogram.v1.Import.FindImported:input_type -> raftogram.v1.FindImportedRequest
+	3,  // 15: raftogram.v1.Import.ImportUser:output_type -> raftogram.v1.ImportUserResponse
+	5,  // 16: raftogram.v1.Import.ImportChannel:output_type -> raftogram.v1.ImportChannelResponse
+	11, // 17: raftogram.v1.Import.ImportMessages:output_type -> raftogram.v1.ImportMessagesResponse
+	13, // 18: raftogram.v1.Import.FindImported:output_type -> raftogram.v1.FindImportedResponse
+	15, // [15:19] is the sub-list for method output_type
+	11, // [11:15] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_import_proto_init() }
@@ -1557,7 +1581,7 @@ func file_raftogram_v1_import_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_import_proto_rawDesc), len(file_raftogram_v1_import_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -42,6 +42,8 @@ const (
 //   - `url` is relative to the web UI's root: `#CHANNEL/SEQUENCE`, or `#CHANNEL/ROOT/thread/SEQUENCE` for a thread-only
 //     reply. The channel's id is percent-encoded. TestPush sends `""`.
 //   - `inboxUnread` is a number, as in WatchChannels.
+//   - `ring` is present for a direct call. `"ringing"` is sent without `push.delay`, and expires with the ringing.
+//     `"answered"` or `"missed"` follows and replaces it.
 type PushClient interface {
 	// Returns the key for the browser's `PushManager.subscribe()`. The first call creates it, and it never changes.
 	GetPushKey(ctx context.Context, in *GetPushKeyRequest, opts ...grpc.CallOption) (*GetPushKeyResponse, error)
@@ -119,6 +121,8 @@ func (c *pushClient) TestPush(ctx context.Context, in *TestPushRequest, opts ...
 //   - `url` is relative to the web UI's root: `#CHANNEL/SEQUENCE`, or `#CHANNEL/ROOT/thread/SEQUENCE` for a thread-only
 //     reply. The channel's id is percent-encoded. TestPush sends `""`.
 //   - `inboxUnread` is a number, as in WatchChannels.
+//   - `ring` is present for a direct call. `"ringing"` is sent without `push.delay`, and expires with the ringing.
+//     `"answered"` or `"missed"` follows and replaces it.
 type PushServer interface {
 	// Returns the key for the browser's `PushManager.subscribe()`. The first call creates it, and it never changes.
 	GetPushKey(context.Context, *GetPushKeyRequest) (*GetPushKeyResponse, error)

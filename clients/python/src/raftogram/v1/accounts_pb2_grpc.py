@@ -680,9 +680,10 @@ class AccountsServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def GetActivity(self, request, context):
-        """Counts the stored messages of all channels and conversations, in each of the latest 12 weeks. Everything that has
-        a sequence counts, so also an edit or a reaction. An imported message counts in the week of its own time. What
-        retention has removed, or is in a deleted channel, does not count. The cost grows with the number of channels.
+        """Counts the stored messages of the team's channels and conversations, in each of the latest 12 weeks. Everything
+        that has a sequence counts, so also an edit or a reaction. An imported message counts in the week of its own time.
+        What retention has removed does not count, nor does a deleted channel or one that has ever had an end user. The
+        cost grows with the number of channels that count.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -184,9 +184,10 @@ class AccountsStub:
     GetProvisioningStatus: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.GetProvisioningStatusRequest, _accounts_pb2.GetProvisioningStatusResponse]
     """Says whether SCIM is on, and why its latest requests have failed. The nodes keep that in memory."""
     GetActivity: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.GetActivityRequest, _accounts_pb2.GetActivityResponse]
-    """Counts the stored messages of all channels and conversations, in each of the latest 12 weeks. Everything that has
-    a sequence counts, so also an edit or a reaction. An imported message counts in the week of its own time. What
-    retention has removed, or is in a deleted channel, does not count. The cost grows with the number of channels.
+    """Counts the stored messages of the team's channels and conversations, in each of the latest 12 weeks. Everything
+    that has a sequence counts, so also an edit or a reaction. An imported message counts in the week of its own time.
+    What retention has removed does not count, nor does a deleted channel or one that has ever had an end user. The
+    cost grows with the number of channels that count.
     """
     SetOrganization: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetOrganizationRequest, _accounts_pb2.OrganizationResponse]
     """Replaces the organization's name and logo. Everybody who can reach the server sees them."""
@@ -416,9 +417,10 @@ class AccountsAsyncStub(AccountsStub):
     GetProvisioningStatus: _aio.UnaryUnaryMultiCallable[_accounts_pb2.GetProvisioningStatusRequest, _accounts_pb2.GetProvisioningStatusResponse]  # type: ignore[assignment]
     """Says whether SCIM is on, and why its latest requests have failed. The nodes keep that in memory."""
     GetActivity: _aio.UnaryUnaryMultiCallable[_accounts_pb2.GetActivityRequest, _accounts_pb2.GetActivityResponse]  # type: ignore[assignment]
-    """Counts the stored messages of all channels and conversations, in each of the latest 12 weeks. Everything that has
-    a sequence counts, so also an edit or a reaction. An imported message counts in the week of its own time. What
-    retention has removed, or is in a deleted channel, does not count. The cost grows with the number of channels.
+    """Counts the stored messages of the team's channels and conversations, in each of the latest 12 weeks. Everything
+    that has a sequence counts, so also an edit or a reaction. An imported message counts in the week of its own time.
+    What retention has removed does not count, nor does a deleted channel or one that has ever had an end user. The
+    cost grows with the number of channels that count.
     """
     SetOrganization: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetOrganizationRequest, _accounts_pb2.OrganizationResponse]  # type: ignore[assignment]
     """Replaces the organization's name and logo. Everybody who can reach the server sees them."""
@@ -891,9 +893,10 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         request: _accounts_pb2.GetActivityRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.GetActivityResponse, _abc.Awaitable[_accounts_pb2.GetActivityResponse]]:
-        """Counts the stored messages of all channels and conversations, in each of the latest 12 weeks. Everything that has
-        a sequence counts, so also an edit or a reaction. An imported message counts in the week of its own time. What
-        retention has removed, or is in a deleted channel, does not count. The cost grows with the number of channels.
+        """Counts the stored messages of the team's channels and conversations, in each of the latest 12 weeks. Everything
+        that has a sequence counts, so also an edit or a reaction. An imported message counts in the week of its own time.
+        What retention has removed does not count, nor does a deleted channel or one that has ever had an end user. The
+        cost grows with the number of channels that count.
         """
 
     @_abc_1.abstractmethod

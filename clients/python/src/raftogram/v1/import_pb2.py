@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 from raftogram.v1 import messaging_pb2 as raftogram_dot_v1_dot_messaging__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19raftogram/v1/import.proto\x12\x0craftogram.v1\x1a\x1craftogram/v1/messaging.proto\"\xca\x01\n\x11ImportUserRequest\x12\x12\n\nsource_key\x18\x01 \x01(\t\x12\x0f\n\x07user_id\x18\x02 \x01(\t\x12\x14\n\x0c\x64isplay_name\x18\x03 \x01(\t\x12\r\n\x05\x65mail\x18\x04 \x01(\t\x12\r\n\x05roles\x18\x05 \x03(\t\x12\x0e\n\x06is_bot\x18\x06 \x01(\x08\x12\x13\n\x0bis_disabled\x18\x07 \x01(\x08\x12\x14\n\x0cuse_existing\x18\x08 \x01(\x08\x12\x0f\n\x07\x64ry_run\x18\t \x01(\x08\x12\x10\n\x08is_guest\x18\n \x01(\x08\"I\n\x12ImportUserResponse\x12\x0f\n\x07user_id\x18\x01 \x01(\t\x12\x0f\n\x07\x63reated\x18\x02 \x01(\x08\x12\x11\n\tis_erased\x18\x03 \x01(\x08\"\x86\x03\n\x14ImportChannelRequest\x12\x12\n\nsource_key\x18\x01 \x01(\t\x12\x35\n\x04kind\x18\x02 \x01(\x0e\x32\'.raftogram.v1.ImportChannelRequest.Kind\x12\x12\n\nchannel_id\x18\x03 \x01(\t\x12\x0c\n\x04name\x18\x04 \x01(\t\x12\r\n\x05topic\x18\x05 \x01(\t\x12\x12\n\nmember_ids\x18\x06 \x03(\t\x12\x13\n\x0bis_archived\x18\x07 \x01(\x08\x12\x16\n\x0eoldest_unix_ms\x18\x08 \x01(\x03\x12\x15\n\rmessage_count\x18\t \x01(\x04\x12\x15\n\rmessage_bytes\x18\n \x01(\x04\x12\x0f\n\x07\x64ry_run\x18\x0b \x01(\x08\x12\x15\n\rcreated_index\x18\x0c \x01(\x04\x12\x17\n\x0fremoves_members\x18\r \x01(\x08\x12\x15\n\rreports_space\x18\x0e \x01(\x08\"+\n\x04Kind\x12\n\n\x06PUBLIC\x10\x00\x12\x0b\n\x07PRIVATE\x10\x01\x12\n\n\x06\x44IRECT\x10\x02\"\xc4\x03\n\x15ImportChannelResponse\x12\x12\n\nchannel_id\x18\x01 \x01(\t\x12\x35\n\x04kind\x18\x02 \x01(\x0e\x32\'.raftogram.v1.ImportChannelRequest.Kind\x12\x0f\n\x07\x63reated\x18\x03 \x01(\x08\x12\x12\n\nis_deleted\x18\x04 \x01(\x08\x12\x1c\n\x14refused_member_count\x18\x05 \x01(\r\x12\x19\n\x11max_payload_bytes\x18\x06 \x01(\r\x12\x16\n\x0emax_file_bytes\x18\x07 \x01(\x04\x12\x13\n\x0bis_complete\x18\x08 \x01(\x08\x12\x0f\n\x07web_url\x18\t \x01(\t\x12\x18\n\x10\x66ile_quota_bytes\x18\n \x01(\x04\x12\x19\n\x11stored_file_bytes\x18\x0b \x01(\x04\x12\x12\n\nis_trashed\x18\x0c \x01(\x08\x12\x17\n\x0fis_made_private\x18\r \x01(\x08\x12\x1a\n\x12private_channel_id\x18\x0e \x01(\t\x12\x1e\n\x16hides_private_channels\x18\x0f \x01(\x08\x12&\n\x05space\x18\x10 \x01(\x0b\x32\x17.raftogram.v1.NodeSpace\"\xc4\x01\n\tNodeSpace\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\x12\n\nfree_bytes\x18\x02 \x01(\x04\x12\x18\n\x10store_free_bytes\x18\x03 \x01(\x04\x12\x12\n\nhas_search\x18\x04 \x01(\x08\x12\x17\n\x0fhas_files_in_s3\x18\x05 \x01(\x08\x12\x13\n\x0bhas_backups\x18\x06 \x01(\x08\x12 \n\x18has_backups_on_data_disk\x18\x07 \x01(\x08\x12\x14\n\x0cunused_bytes\x18\x08 \x01(\x04\"4\n\x10ImportedReaction\x12\x11\n\tauthor_id\x18\x01 \x01(\t\x12\r\n\x05\x65moji\x18\x02 \x01(\t\"\x85\x03\n\x0fImportedMessage\x12\x12\n\nsource_key\x18\x01 \x01(\t\x12\x11\n\tauthor_id\x18\x02 \x01(\t\x12\x19\n\x11timestamp_unix_ms\x18\x03 \x01(\x03\x12\x0f\n\x07payload\x18\x04 \x01(\x0c\x12\x12\n\nparent_key\x18\x05 \x01(\t\x12\x17\n\x0f\x61lso_in_channel\x18\x06 \x01(\x08\x12*\n\tmentioned\x18\x07 \x01(\x0b\x32\x17.raftogram.v1.Mentioned\x12\x10\n\x08\x66ile_ids\x18\x08 \x03(\t\x12\x31\n\treactions\x18\t \x03(\x0b\x32\x1e.raftogram.v1.ImportedReaction\x12\x11\n\tis_pinned\x18\n \x01(\x08\x12=\n\x08metadata\x18\x0b \x03(\x0b\x32+.raftogram.v1.ImportedMessage.MetadataEntry\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\\\n\x15ImportMessagesRequest\x12\x12\n\nchannel_id\x18\x01 \x01(\t\x12/\n\x08messages\x18\x02 \x03(\x0b\x32\x1d.raftogram.v1.ImportedMessage\"\x9e\x02\n\x0cImportResult\x12\x33\n\x07outcome\x18\x01 \x01(\x0e\x32\".raftogram.v1.ImportResult.Outcome\x12\x11\n\tis_orphan\x18\x02 \x01(\x08\x12\x0f\n\x07is_late\x18\x03 \x01(\x08\x12\x1e\n\x16refused_reaction_count\x18\x04 \x01(\r\x12\x16\n\x0eis_pin_refused\x18\x05 \x01(\x08\"}\n\x07Outcome\x12\x17\n\x13OUTCOME_UNSPECIFIED\x10\x00\x12\n\n\x06STORED\x10\x01\x12\n\n\x06\x45XISTS\x10\x02\x12\x0b\n\x07INVALID\x10\x03\x12\r\n\tTOO_LARGE\x10\x04\x12\x11\n\rAUTHOR_ERASED\x10\x05\x12\x12\n\x0e\x46ILE_NOT_FOUND\x10\x06\"E\n\x16ImportMessagesResponse\x12+\n\x07results\x18\x01 \x03(\x0b\x32\x1a.raftogram.v1.ImportResult\"\xae\x01\n\x13\x46indImportedRequest\x12\x12\n\nchannel_id\x18\x01 \x01(\t\x12\x13\n\x0bsource_keys\x18\x02 \x03(\t\x12\x12\n\nfile_names\x18\x03 \x03(\t\x12\x12\n\nmember_ids\x18\x04 \x03(\t\x12/\n\x08messages\x18\x05 \x03(\x0b\x32\x1d.raftogram.v1.ImportedMessage\x12\x15\n\rlists_members\x18\x06 \x01(\x08\"\xcc\x02\n\x14\x46indImportedResponse\x12\x0e\n\x06\x65xists\x18\x01 \x03(\x08\x12\x17\n\x0fis_file_missing\x18\x02 \x03(\x08\x12\x18\n\x10is_member_listed\x18\x03 \x03(\x08\x12\x1b\n\x13listed_member_count\x18\x04 \x01(\r\x12\x1d\n\x15has_imported_messages\x18\x05 \x01(\x08\x12\x13\n\x0bis_complete\x18\x06 \x03(\x08\x12\x18\n\x10\x65\x61rliest_unix_ms\x18\x07 \x01(\x03\x12\x11\n\tsequences\x18\x08 \x03(\x04\x12\x1b\n\x13imported_member_ids\x18\t \x03(\t\x12\x19\n\x11has_other_members\x18\n \x01(\x08\x12\x1a\n\x12\x63\x61n_remove_members\x18\x0b \x01(\x08\x12\x1f\n\x17newest_imported_unix_ms\x18\x0c \x01(\x03\x32\xfb\x02\n\x06Import\x12T\n\nImportUser\x12\x1f.raftogram.v1.ImportUserRequest\x1a .raftogram.v1.ImportUserResponse\"\x03\x90\x02\x02\x12]\n\rImportChannel\x12\".raftogram.v1.ImportChannelRequest\x1a#.raftogram.v1.ImportChannelResponse\"\x03\x90\x02\x02\x12`\n\x0eImportMessages\x12#.raftogram.v1.ImportMessagesRequest\x1a$.raftogram.v1.ImportMessagesResponse\"\x03\x90\x02\x02\x12Z\n\x0c\x46indImported\x12!.raftogram.v1.FindImportedRequest\x1a\".raftogram.v1.FindImportedResponse\"\x03\x90\x02\x01\x42\x33\n\x0craftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19raftogram/v1/import.proto\x12\x0craftogram.v1\x1a\x1craftogram/v1/messaging.proto\"\xca\x01\n\x11ImportUserRequest\x12\x12\n\nsource_key\x18\x01 \x01(\t\x12\x0f\n\x07user_id\x18\x02 \x01(\t\x12\x14\n\x0c\x64isplay_name\x18\x03 \x01(\t\x12\r\n\x05\x65mail\x18\x04 \x01(\t\x12\r\n\x05roles\x18\x05 \x03(\t\x12\x0e\n\x06is_bot\x18\x06 \x01(\x08\x12\x13\n\x0bis_disabled\x18\x07 \x01(\x08\x12\x14\n\x0cuse_existing\x18\x08 \x01(\x08\x12\x0f\n\x07\x64ry_run\x18\t \x01(\x08\x12\x10\n\x08is_guest\x18\n \x01(\x08\"I\n\x12ImportUserResponse\x12\x0f\n\x07user_id\x18\x01 \x01(\t\x12\x0f\n\x07\x63reated\x18\x02 \x01(\x08\x12\x11\n\tis_erased\x18\x03 \x01(\x08\"\x91\x04\n\x14ImportChannelRequest\x12\x12\n\nsource_key\x18\x01 \x01(\t\x12\x35\n\x04kind\x18\x02 \x01(\x0e\x32\'.raftogram.v1.ImportChannelRequest.Kind\x12\x12\n\nchannel_id\x18\x03 \x01(\t\x12\x0c\n\x04name\x18\x04 \x01(\t\x12\r\n\x05topic\x18\x05 \x01(\t\x12\x12\n\nmember_ids\x18\x06 \x03(\t\x12\x13\n\x0bis_archived\x18\x07 \x01(\x08\x12\x16\n\x0eoldest_unix_ms\x18\x08 \x01(\x03\x12\x15\n\rmessage_count\x18\t \x01(\x04\x12\x15\n\rmessage_bytes\x18\n \x01(\x04\x12\x0f\n\x07\x64ry_run\x18\x0b \x01(\x08\x12\x15\n\rcreated_index\x18\x0c \x01(\x04\x12\x17\n\x0fremoves_members\x18\r \x01(\x08\x12\x15\n\rreports_space\x18\x0e \x01(\x08\x12\x42\n\x08metadata\x18\x0f \x03(\x0b\x32\x30.raftogram.v1.ImportChannelRequest.MetadataEntry\x12\x14\n\x0cshares_reads\x18\x10 \x01(\x08\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"+\n\x04Kind\x12\n\n\x06PUBLIC\x10\x00\x12\x0b\n\x07PRIVATE\x10\x01\x12\n\n\x06\x44IRECT\x10\x02\"\xc4\x03\n\x15ImportChannelResponse\x12\x12\n\nchannel_id\x18\x01 \x01(\t\x12\x35\n\x04kind\x18\x02 \x01(\x0e\x32\'.raftogram.v1.ImportChannelRequest.Kind\x12\x0f\n\x07\x63reated\x18\x03 \x01(\x08\x12\x12\n\nis_deleted\x18\x04 \x01(\x08\x12\x1c\n\x14refused_member_count\x18\x05 \x01(\r\x12\x19\n\x11max_payload_bytes\x18\x06 \x01(\r\x12\x16\n\x0emax_file_bytes\x18\x07 \x01(\x04\x12\x13\n\x0bis_complete\x18\x08 \x01(\x08\x12\x0f\n\x07web_url\x18\t \x01(\t\x12\x18\n\x10\x66ile_quota_bytes\x18\n \x01(\x04\x12\x19\n\x11stored_file_bytes\x18\x0b \x01(\x04\x12\x12\n\nis_trashed\x18\x0c \x01(\x08\x12\x17\n\x0fis_made_private\x18\r \x01(\x08\x12\x1a\n\x12private_channel_id\x18\x0e \x01(\t\x12\x1e\n\x16hides_private_channels\x18\x0f \x01(\x08\x12&\n\x05space\x18\x10 \x01(\x0b\x32\x17.raftogram.v1.NodeSpace\"\xc4\x01\n\tNodeSpace\x12\x0f\n\x07node_id\x18\x01 \x01(\t\x12\x12\n\nfree_bytes\x18\x02 \x01(\x04\x12\x18\n\x10store_free_bytes\x18\x03 \x01(\x04\x12\x12\n\nhas_search\x18\x04 \x01(\x08\x12\x17\n\x0fhas_files_in_s3\x18\x05 \x01(\x08\x12\x13\n\x0bhas_backups\x18\x06 \x01(\x08\x12 \n\x18has_backups_on_data_disk\x18\x07 \x01(\x08\x12\x14\n\x0cunused_bytes\x18\x08 \x01(\x04\"4\n\x10ImportedReaction\x12\x11\n\tauthor_id\x18\x01 \x01(\t\x12\r\n\x05\x65moji\x18\x02 \x01(\t\"\x85\x03\n\x0fImportedMessage\x12\x12\n\nsource_key\x18\x01 \x01(\t\x12\x11\n\tauthor_id\x18\x02 \x01(\t\x12\x19\n\x11timestamp_unix_ms\x18\x03 \x01(\x03\x12\x0f\n\x07payload\x18\x04 \x01(\x0c\x12\x12\n\nparent_key\x18\x05 \x01(\t\x12\x17\n\x0f\x61lso_in_channel\x18\x06 \x01(\x08\x12*\n\tmentioned\x18\x07 \x01(\x0b\x32\x17.raftogram.v1.Mentioned\x12\x10\n\x08\x66ile_ids\x18\x08 \x03(\t\x12\x31\n\treactions\x18\t \x03(\x0b\x32\x1e.raftogram.v1.ImportedReaction\x12\x11\n\tis_pinned\x18\n \x01(\x08\x12=\n\x08metadata\x18\x0b \x03(\x0b\x32+.raftogram.v1.ImportedMessage.MetadataEntry\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\\\n\x15ImportMessagesRequest\x12\x12\n\nchannel_id\x18\x01 \x01(\t\x12/\n\x08messages\x18\x02 \x03(\x0b\x32\x1d.raftogram.v1.ImportedMessage\"\x9e\x02\n\x0cImportResult\x12\x33\n\x07outcome\x18\x01 \x01(\x0e\x32\".raftogram.v1.ImportResult.Outcome\x12\x11\n\tis_orphan\x18\x02 \x01(\x08\x12\x0f\n\x07is_late\x18\x03 \x01(\x08\x12\x1e\n\x16refused_reaction_count\x18\x04 \x01(\r\x12\x16\n\x0eis_pin_refused\x18\x05 \x01(\x08\"}\n\x07Outcome\x12\x17\n\x13OUTCOME_UNSPECIFIED\x10\x00\x12\n\n\x06STORED\x10\x01\x12\n\n\x06\x45XISTS\x10\x02\x12\x0b\n\x07INVALID\x10\x03\x12\r\n\tTOO_LARGE\x10\x04\x12\x11\n\rAUTHOR_ERASED\x10\x05\x12\x12\n\x0e\x46ILE_NOT_FOUND\x10\x06\"E\n\x16ImportMessagesResponse\x12+\n\x07results\x18\x01 \x03(\x0b\x32\x1a.raftogram.v1.ImportResult\"\xae\x01\n\x13\x46indImportedRequest\x12\x12\n\nchannel_id\x18\x01 \x01(\t\x12\x13\n\x0bsource_keys\x18\x02 \x03(\t\x12\x12\n\nfile_names\x18\x03 \x03(\t\x12\x12\n\nmember_ids\x18\x04 \x03(\t\x12/\n\x08messages\x18\x05 \x03(\x0b\x32\x1d.raftogram.v1.ImportedMessage\x12\x15\n\rlists_members\x18\x06 \x01(\x08\"\xcc\x02\n\x14\x46indImportedResponse\x12\x0e\n\x06\x65xists\x18\x01 \x03(\x08\x12\x17\n\x0fis_file_missing\x18\x02 \x03(\x08\x12\x18\n\x10is_member_listed\x18\x03 \x03(\x08\x12\x1b\n\x13listed_member_count\x18\x04 \x01(\r\x12\x1d\n\x15has_imported_messages\x18\x05 \x01(\x08\x12\x13\n\x0bis_complete\x18\x06 \x03(\x08\x12\x18\n\x10\x65\x61rliest_unix_ms\x18\x07 \x01(\x03\x12\x11\n\tsequences\x18\x08 \x03(\x04\x12\x1b\n\x13imported_member_ids\x18\t \x03(\t\x12\x19\n\x11has_other_members\x18\n \x01(\x08\x12\x1a\n\x12\x63\x61n_remove_members\x18\x0b \x01(\x08\x12\x1f\n\x17newest_imported_unix_ms\x18\x0c \x01(\x03\x32\xfb\x02\n\x06Import\x12T\n\nImportUser\x12\x1f.raftogram.v1.ImportUserRequest\x1a .raftogram.v1.ImportUserResponse\"\x03\x90\x02\x02\x12]\n\rImportChannel\x12\".raftogram.v1.ImportChannelRequest\x1a#.raftogram.v1.ImportChannelResponse\"\x03\x90\x02\x02\x12`\n\x0eImportMessages\x12#.raftogram.v1.ImportMessagesRequest\x1a$.raftogram.v1.ImportMessagesResponse\"\x03\x90\x02\x02\x12Z\n\x0c\x46indImported\x12!.raftogram.v1.FindImportedRequest\x1a\".raftogram.v1.FindImportedResponse\"\x03\x90\x02\x01\x42\x33\n\x0craftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'raftogram.v1.import_pb2', globals())
@@ -22,6 +22,8 @@ if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
   DESCRIPTOR._serialized_options = b'\n\014raftogram.v1Z#example.com/raftogram/clients/go/pb'
+  _IMPORTCHANNELREQUEST_METADATAENTRY._options = None
+  _IMPORTCHANNELREQUEST_METADATAENTRY._serialized_options = b'8\001'
   _IMPORTEDMESSAGE_METADATAENTRY._options = None
   _IMPORTEDMESSAGE_METADATAENTRY._serialized_options = b'8\001'
   _IMPORT.methods_by_name['ImportUser']._options = None
@@ -37,31 +39,33 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _IMPORTUSERRESPONSE._serialized_start=278
   _IMPORTUSERRESPONSE._serialized_end=351
   _IMPORTCHANNELREQUEST._serialized_start=354
-  _IMPORTCHANNELREQUEST._serialized_end=744
-  _IMPORTCHANNELREQUEST_KIND._serialized_start=701
-  _IMPORTCHANNELREQUEST_KIND._serialized_end=744
-  _IMPORTCHANNELRESPONSE._serialized_start=747
-  _IMPORTCHANNELRESPONSE._serialized_end=1199
-  _NODESPACE._serialized_start=1202
-  _NODESPACE._serialized_end=1398
-  _IMPORTEDREACTION._serialized_start=1400
-  _IMPORTEDREACTION._serialized_end=1452
-  _IMPORTEDMESSAGE._serialized_start=1455
-  _IMPORTEDMESSAGE._serialized_end=1844
-  _IMPORTEDMESSAGE_METADATAENTRY._serialized_start=1797
-  _IMPORTEDMESSAGE_METADATAENTRY._serialized_end=1844
-  _IMPORTMESSAGESREQUEST._serialized_start=1846
-  _IMPORTMESSAGESREQUEST._serialized_end=1938
-  _IMPORTRESULT._serialized_start=1941
-  _IMPORTRESULT._serialized_end=2227
-  _IMPORTRESULT_OUTCOME._serialized_start=2102
-  _IMPORTRESULT_OUTCOME._serialized_end=2227
-  _IMPORTMESSAGESRESPONSE._serialized_start=2229
-  _IMPORTMESSAGESRESPONSE._serialized_end=2298
-  _FINDIMPORTEDREQUEST._serialized_start=2301
-  _FINDIMPORTEDREQUEST._serialized_end=2475
-  _FINDIMPORTEDRESPONSE._serialized_start=2478
-  _FINDIMPORTEDRESPONSE._serialized_end=2810
-  _IMPORT._serialized_start=2813
-  _IMPORT._serialized_end=3192
+  _IMPORTCHANNELREQUEST._serialized_end=883
+  _IMPORTCHANNELREQUEST_METADATAENTRY._serialized_start=791
+  _IMPORTCHANNELREQUEST_METADATAENTRY._serialized_end=838
+  _IMPORTCHANNELREQUEST_KIND._serialized_start=840
+  _IMPORTCHANNELREQUEST_KIND._serialized_end=883
+  _IMPORTCHANNELRESPONSE._serialized_start=886
+  _IMPORTCHANNELRESPONSE._serialized_end=1338
+  _NODESPACE._serialized_start=1341
+  _NODESPACE._serialized_end=1537
+  _IMPORTEDREACTION._serialized_start=1539
+  _IMPORTEDREACTION._serialized_end=1591
+  _IMPORTEDMESSAGE._serialized_start=1594
+  _IMPORTEDMESSAGE._serialized_end=1983
+  _IMPORTEDMESSAGE_METADATAENTRY._serialized_start=791
+  _IMPORTEDMESSAGE_METADATAENTRY._serialized_end=838
+  _IMPORTMESSAGESREQUEST._serialized_start=1985
+  _IMPORTMESSAGESREQUEST._serialized_end=2077
+  _IMPORTRESULT._serialized_start=2080
+  _IMPORTRESULT._serialized_end=2366
+  _IMPORTRESULT_OUTCOME._serialized_start=2241
+  _IMPORTRESULT_OUTCOME._serialized_end=2366
+  _IMPORTMESSAGESRESPONSE._serialized_start=2368
+  _IMPORTMESSAGESRESPONSE._serialized_end=2437
+  _FINDIMPORTEDREQUEST._serialized_start=2440
+  _FINDIMPORTEDREQUEST._serialized_end=2614
+  _FINDIMPORTEDRESPONSE._serialized_start=2617
+  _FINDIMPORTEDRESPONSE._serialized_end=2949
+  _IMPORT._serialized_start=2952
+  _IMPORT._serialized_end=3331
 # @@protoc_insertion_point(module_scope)

@@ -122,6 +122,26 @@ class ImportChannelRequest(_message.Message):
     PRIVATE: ImportChannelRequest.Kind.ValueType  # 1
     DIRECT: ImportChannelRequest.Kind.ValueType  # 2
 
+    @_typing.final
+    class MetadataEntry(_message.Message):
+        DESCRIPTOR: _descriptor.Descriptor
+
+        KEY_FIELD_NUMBER: _builtins.int
+        VALUE_FIELD_NUMBER: _builtins.int
+        key: _builtins.str
+        value: _builtins.str
+        def __init__(
+            self,
+            *,
+            key: _builtins.str = ...,
+            value: _builtins.str = ...,
+        ) -> None: ...
+        _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+        def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+        _ClearFieldArgType: _TypeAlias = _typing.Literal["key", b"key", "value", b"value"]  # noqa: Y015
+        def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+        def WhichOneof(self, oneof_group: _Never) -> None: ...
+
     SOURCE_KEY_FIELD_NUMBER: _builtins.int
     KIND_FIELD_NUMBER: _builtins.int
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
@@ -136,6 +156,8 @@ class ImportChannelRequest(_message.Message):
     CREATED_INDEX_FIELD_NUMBER: _builtins.int
     REMOVES_MEMBERS_FIELD_NUMBER: _builtins.int
     REPORTS_SPACE_FIELD_NUMBER: _builtins.int
+    METADATA_FIELD_NUMBER: _builtins.int
+    SHARES_READS_FIELD_NUMBER: _builtins.int
     source_key: _builtins.str
     kind: Global___ImportChannelRequest.Kind.ValueType
     channel_id: _builtins.str
@@ -165,6 +187,7 @@ class ImportChannelRequest(_message.Message):
     """
     reports_space: _builtins.bool
     """only in a dry run: asks for `space`"""
+    shares_reads: _builtins.bool
     @_builtins.property
     def member_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """Accounts: at most 250 in a call, so call again for more. DIRECT needs all its 1 to 9 people, and PRIVATE at least
@@ -175,6 +198,10 @@ class ImportChannelRequest(_message.Message):
         added as by AddChannelMembers: with JOINED, and without the earlier messages.
         The caller is never added to a private channel that has any message.
         """
+
+    @_builtins.property
+    def metadata(self) -> _containers.ScalarMap[_builtins.str, _builtins.str]:
+        """Only with PRIVATE, and only a new channel gets them. As in CreatePrivateChannel."""
 
     def __init__(
         self,
@@ -193,10 +220,12 @@ class ImportChannelRequest(_message.Message):
         created_index: _builtins.int = ...,
         removes_members: _builtins.bool = ...,
         reports_space: _builtins.bool = ...,
+        metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
+        shares_reads: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "created_index", b"created_index", "dry_run", b"dry_run", "is_archived", b"is_archived", "kind", b"kind", "member_ids", b"member_ids", "message_bytes", b"message_bytes", "message_count", b"message_count", "name", b"name", "oldest_unix_ms", b"oldest_unix_ms", "removes_members", b"removes_members", "reports_space", b"reports_space", "source_key", b"source_key", "topic", b"topic"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "created_index", b"created_index", "dry_run", b"dry_run", "is_archived", b"is_archived", "kind", b"kind", "member_ids", b"member_ids", "message_bytes", b"message_bytes", "message_count", b"message_count", "metadata", b"metadata", "name", b"name", "oldest_unix_ms", b"oldest_unix_ms", "removes_members", b"removes_members", "reports_space", b"reports_space", "shares_reads", b"shares_reads", "source_key", b"source_key", "topic", b"topic"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

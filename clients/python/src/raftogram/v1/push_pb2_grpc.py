@@ -16,6 +16,8 @@ class PushStub(object):
     - `url` is relative to the web UI's root: `#CHANNEL/SEQUENCE`, or `#CHANNEL/ROOT/thread/SEQUENCE` for a thread-only
     reply. The channel's id is percent-encoded. TestPush sends `""`.
     - `inboxUnread` is a number, as in WatchChannels.
+    - `ring` is present for a direct call. `"ringing"` is sent without `push.delay`, and expires with the ringing.
+    `"answered"` or `"missed"` follows and replaces it.
     """
 
     def __init__(self, channel):
@@ -57,6 +59,8 @@ class PushServicer(object):
     - `url` is relative to the web UI's root: `#CHANNEL/SEQUENCE`, or `#CHANNEL/ROOT/thread/SEQUENCE` for a thread-only
     reply. The channel's id is percent-encoded. TestPush sends `""`.
     - `inboxUnread` is a number, as in WatchChannels.
+    - `ring` is present for a direct call. `"ringing"` is sent without `push.delay`, and expires with the ringing.
+    `"answered"` or `"missed"` follows and replaces it.
     """
 
     def GetPushKey(self, request, context):
@@ -132,6 +136,8 @@ class Push(object):
     - `url` is relative to the web UI's root: `#CHANNEL/SEQUENCE`, or `#CHANNEL/ROOT/thread/SEQUENCE` for a thread-only
     reply. The channel's id is percent-encoded. TestPush sends `""`.
     - `inboxUnread` is a number, as in WatchChannels.
+    - `ring` is present for a direct call. `"ringing"` is sent without `push.delay`, and expires with the ringing.
+    `"answered"` or `"missed"` follows and replaces it.
     """
 
     @staticmethod

@@ -39,6 +39,8 @@ class PushStub:
     - `url` is relative to the web UI's root: `#CHANNEL/SEQUENCE`, or `#CHANNEL/ROOT/thread/SEQUENCE` for a thread-only
       reply. The channel's id is percent-encoded. TestPush sends `""`.
     - `inboxUnread` is a number, as in WatchChannels.
+    - `ring` is present for a direct call. `"ringing"` is sent without `push.delay`, and expires with the ringing.
+      `"answered"` or `"missed"` follows and replaces it.
     """
 
     @_typing.overload
@@ -73,6 +75,8 @@ class PushAsyncStub(PushStub):
     - `url` is relative to the web UI's root: `#CHANNEL/SEQUENCE`, or `#CHANNEL/ROOT/thread/SEQUENCE` for a thread-only
       reply. The channel's id is percent-encoded. TestPush sends `""`.
     - `inboxUnread` is a number, as in WatchChannels.
+    - `ring` is present for a direct call. `"ringing"` is sent without `push.delay`, and expires with the ringing.
+      `"answered"` or `"missed"` follows and replaces it.
     """
 
     def __init__(self, channel: _aio.Channel) -> None: ...
@@ -103,6 +107,8 @@ class PushServicer(metaclass=_abc_1.ABCMeta):
     - `url` is relative to the web UI's root: `#CHANNEL/SEQUENCE`, or `#CHANNEL/ROOT/thread/SEQUENCE` for a thread-only
       reply. The channel's id is percent-encoded. TestPush sends `""`.
     - `inboxUnread` is a number, as in WatchChannels.
+    - `ring` is present for a direct call. `"ringing"` is sent without `push.delay`, and expires with the ringing.
+      `"answered"` or `"missed"` follows and replaces it.
     """
 
     @_abc_1.abstractmethod
