@@ -70,7 +70,7 @@ const struct record_type end_user_subject_record = {
     .value = {VALUE_BYTES("user_id", MEANS_USER_ID, ACCOUNT_ID_BYTES_MAX)},
     .on_export = NOT_EXPORTED,
     .derive = derive_subjects,
-    .on_erasure = POLICY_REMOVED,
+    .on_erasure = POLICY_CHANGED("removed at once, which frees the subject"),
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
 };

@@ -20,7 +20,8 @@ static bool generate(void *context, struct team_draft *draft)
     struct model *model = context;
     uint8_t number[END_USER_ID_RANDOM_BYTES] = {0};
     char id[END_USER_ID_BYTES + 1];
-    store_u64(number, ++model->generated_count);
+    /* All ids are in one block, so that apply keeps them as they are. */
+    store_u64(number + sizeof(number) - sizeof(uint64_t), ++model->generated_count);
     end_user_make_id(number, id);
     struct end_user_change change = {.new_id = bytes_of_text(id)};
     change.operation = sim_one_in(draft->sim, 2) ? END_USER_SET : END_USER_ENROL;
