@@ -294,9 +294,9 @@ static const char *list_usernames(const struct check *check, char out[USERNAMES_
     return out;
 }
 
-static bool claims_end_user(const struct check *check)
+static const json_t *find_end_user_claim(const struct check *check)
 {
-    return !check->is_id_token && is_true(json_object_get(check->token->claims, "end_user"));
+    return check->is_id_token ? NULL : json_object_get(check->token->claims, "end_user");
 }
 
 static enum auth_result create_principal(struct check *check, struct bytes role_values,
@@ -315,7 +315,7 @@ static enum auth_result create_principal(struct check *check, struct bytes role_
         profile.oid = find_name(check, "oid");
         profile.authenticated_ms = auth_read_auth_time(check->token->claims);
     }
-    if (claims_end_user(check)) {
+    if (json_is_true(find_end_user_claim(check))) {
         const char *name = json_string_value(find_claim(check, "name"));
         profile.end_user_name = name != NULL ? name : "";
     }
@@ -333,7 +333,11 @@ static enum auth_result create_principal(struct check *check, struct bytes role_
 static enum auth_result admit(struct check *check, int64_t now_ms, struct principal **out)
 {
     SCOPED(buf) values = {};
-    const bool is_end_user = claims_end_user(check);
+    const json_t *end_user = find_end_user_claim(check);
+    if (end_user != NULL && !json_is_boolean(end_user)) {
+        return refuse(check, AUTH_TOKEN_INVALID, "end_user must be true or false, without quotes");
+    }
+    const bool is_end_user = json_is_true(end_user);
     if (is_end_user && !check->rules->accounts.is_enabled) {
         return refuse(check, AUTH_TOKEN_INVALID, "it has end_user, but auth.accounts is off");
     }

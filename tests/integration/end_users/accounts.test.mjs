@@ -54,6 +54,15 @@ test('SetEndUser creates an account with a random id, and then merges into it', 
   assert.equal(await outcome('boss', 'SetEndUser', { subject: 'c:1' }), FORBIDDEN);
 });
 
+test('a token whose end_user is neither true nor false is refused', async () => {
+  /** @param {unknown} value */
+  const list = (value) => call(bearer(team.issuer.token('odd', ['agent'], { end_user: value })), 'ListChannels', {});
+  for (const value of [1, 0, 'true', 'yes', '', null, [true]])
+    await assert.rejects(list(value), /TOKEN_INVALID.*end_user must be true or false/);
+  await list(false);
+  assert.equal(await outcome('backend', 'GetEndUser', { subject: 'odd' }), NO_USER);
+});
+
 test('a subject that is somebody else becomes no end user, and the other way round', async () => {
   const plain = bearer(team.issuer.token('plain', ['agent']));
   await call(plain, 'CreatePrivateChannel', { name: 'own' });
