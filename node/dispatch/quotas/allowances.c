@@ -24,6 +24,8 @@
 #define DEBT_NS_MAX (7 * DAY_NS) /* of one command */
 #define BURST_S 5                /* an end user may use the rate of so many seconds at once */
 #define OTHER_WRITES_PER_SEND 5
+#define UPLOADED_SHARES_PER_DAY 4 /* of an end user; `kinds` has it in words */
+#define UPLOAD_COMMAND_BYTES 1024 /* what a command of an upload counts besides its payload */
 
 enum allowance_kind {
     ALLOWANCE_CHANNELS,
@@ -34,6 +36,8 @@ enum allowance_kind {
     ALLOWANCE_SENDS,
     /* Counted apart, so that typing and reading cannot keep an end user from sending. */
     ALLOWANCE_OTHER_WRITES,
+    /* The quota counts only what is stored, but an upload that is given up was in the log too. */
+    ALLOWANCE_UPLOADS,
     ALLOWANCE_KINDS,
 };
 
@@ -57,6 +61,8 @@ static const struct {
     [ALLOWANCE_OTHER_WRITES] =
         {BURST_S * NS_PER_S, "end_users", "sends_per_second",
          "an end user may send only so many signals and changes in a second"},
+    [ALLOWANCE_UPLOADS] = {DAY_NS, "end_users", "file_bytes",
+                           "an end user may upload only four times their share of files in a day"},
 };
 
 struct holder {
@@ -250,14 +256,33 @@ static uint64_t count_sends(const struct dispatch_call *call)
     return (call->method->row->flags & METHOD_ASKS_APP) != 0 ? 1 : count;
 }
 
+/* Each command of an upload is a call. Returns 0 for any other call, or without a limit. */
+static uint64_t upload_cost_ns(const struct work *work)
+{
+    const struct dispatch_call *call = work->call;
+    const uint64_t share_bytes = work->dispatch->options.end_users.file_bytes;
+    if (call->method->id != DISPATCH_UPLOAD_FILE || call->command == NULL ||
+        work->request.kind == NODE_REQUEST_READ || share_bytes == 0) {
+        return 0;
+    }
+    return refill_ns(call->command->payload.size + UPLOAD_COMMAND_BYTES, share_bytes, DAY_NS) /
+           UPLOADED_SHARES_PER_DAY;
+}
+
 bool allowance_take_rate(struct work *work)
 {
     struct dispatch_call *call = work->call;
+    uint64_t owed_ns = 0;
+    if (!principal_is_end_user(call->caller.principal) || work->charge.has_taken_rate) {
+        return true;
+    }
+    if (call->method->id == DISPATCH_UPLOAD_FILE) {
+        work->charge.has_taken_rate =
+            take_for_call(work, ALLOWANCE_UPLOADS, upload_cost_ns(work), &owed_ns);
+        return work->charge.has_taken_rate;
+    }
     const uint64_t per_second = work->dispatch->options.end_users.sends_per_second;
-    /* Each chunk of an upload is a call, and the quota limits those. */
-    const bool is_counted = call->method->is_mutation && call->method->id != DISPATCH_UPLOAD_FILE;
-    if (!principal_is_end_user(call->caller.principal) || per_second == 0 || !is_counted ||
-        work->charge.has_taken_rate) {
+    if (per_second == 0 || !call->method->is_mutation) {
         return true;
     }
     work->charge.has_taken_rate = true;
@@ -269,7 +294,6 @@ bool allowance_take_rate(struct work *work)
                             BURST_S * per_second);
         return false;
     }
-    uint64_t owed_ns = 0;
     return sends > 0 ? take_for_call(work, ALLOWANCE_SENDS, sends * NS_PER_S / per_second, &owed_ns)
                      : take_for_call(work, ALLOWANCE_OTHER_WRITES,
                                      NS_PER_S / (OTHER_WRITES_PER_SEND * per_second), &owed_ns);
@@ -388,6 +412,11 @@ static void log_creation(const struct work *work, bool is_unknown)
 void allowance_settle(struct work *work)
 {
     allowance_settle_bytes(work); /* the node may not have taken the request */
+    /* An upload repeats its commands while there is no leader. */
+    if (work->charge.has_taken_rate && work->request.outcome != NODE_OK &&
+        !is_outcome_unknown(work)) {
+        correct(work, ALLOWANCE_UPLOADS, upload_cost_ns(work), 0);
+    }
     if (work->charge.channel_ns == 0 || work->call->caller.principal == NULL) {
         return;
     }

@@ -84,6 +84,19 @@ test('an end user has a daily allowance of their own, and the back end has none'
   }
 });
 
+test('uploads have a daily allowance, also those that are discarded or refused', async () => {
+  const TOO_MUCH = /RATE_LIMITED: .*upload only four times .*limits\.end_users\.file_bytes\): try again in \d+ s/;
+  const { header, channelId } = await customer('restless');
+  /** @param {number} kib @param {object} [headers] */
+  const send = (kib, headers = header) => upload(team.follower, channelId, Buffer.alloc(kib * KIB), { headers });
+  for (let i = 0; i < 4; i++) await call(header, 'DiscardUpload', { channelId, fileId: (await send(285)).fileId });
+  await assert.rejects(send(301), NO_SPACE);
+  for (let i = 0; i < 60; i++) await assert.rejects(send(301), /FILE_QUOTA|RATE_LIMITED/);
+  await assert.rejects(send(1), TOO_MUCH);
+  await call(header, 'SendMessage', { channelId });
+  await call('root', 'DiscardUpload', { channelId, fileId: (await send(1, team.root)).fileId });
+});
+
 test('files fit the share of one end user and half of the quota, which deletion and erasure free', async () => {
   const [ann, bob] = [await customer('ann'), await customer('bob')];
   /** @param {{header: object, channelId: string}} by @param {number} kib */
