@@ -152,7 +152,7 @@ struct chat {
     atomic_bool has_hooks;
     atomic_uint_fast64_t hooks_index;
     atomic_uint_fast64_t removal_index;     /* no member was removed after it */
-    atomic_uint_fast64_t private_index;     /* only direct channels became private after it */
+    atomic_uint_fast64_t private_index;     /* no channel became private after it */
     atomic_uint_fast64_t erasure_index;     /* no message was erased without a DELETE after it */
     atomic_uint_fast64_t restriction_index; /* restrictions/restrictions.h */
     atomic_uint_fast64_t calls_index;       /* no call has changed after it */

@@ -154,11 +154,9 @@ struct bytes members_find_enabled(struct member_list *members)
 void members_note_private(const struct member_list *members)
 {
     struct chat *chat = members->records.chat;
-    if ((members->conversation.flags & CONVERSATION_IS_DIRECT) == 0) {
-        const uint64_t index = chat->applier.working.applied_index + 1;
-        atomic_store(&chat->private_index, index);
-        private_log_add(&chat->private_log, index, conversation_plain_id(members->stored_id));
-    }
+    const uint64_t index = chat->applier.working.applied_index + 1;
+    atomic_store(&chat->private_index, index);
+    private_log_add(&chat->private_log, index, conversation_plain_id(members->stored_id));
 }
 
 void members_store(struct member_list *members)

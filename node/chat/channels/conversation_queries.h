@@ -27,7 +27,7 @@ bool chat_has_conversations(const struct chat *chat);
                                         const uint8_t subject[ACCOUNT_KEY_BYTES]);
 /* A log index after which no member has been removed, as far as this node has applied. */
 uint64_t chat_removal_index(const struct chat *chat);
-/* The same for the last private channel that has appeared and is not direct. It is at most
+/* The same for the last private channel that has appeared, which may be a direct one. It is at most
  * chat_applied(). */
 uint64_t chat_private_index(struct chat *chat);
 /* Fills `out` with the channel's encoded struct conversation, which may be empty. For a member's

@@ -1,5 +1,5 @@
-/* The newest private channels that are not direct, so that a list of all of them can be kept
- * current without reading every channel again. */
+/* The newest private and direct channels, so that a list of all of them can be kept current without
+ * reading every channel again. */
 #ifndef RAFTOGRAM_CHAT_CHANNELS_PRIVATE_LOG_H
 #define RAFTOGRAM_CHAT_CHANNELS_PRIVATE_LOG_H
 

@@ -189,6 +189,7 @@ static void join_private(struct step *step)
         members->conversation.people = step->change.members;
         records_put(&members->records, conversation_key_of_direct(step->change.members),
                     step->command->channel_id);
+        members_note_private(members);
     } else if (step->channel == NULL) {
         members->conversation.flags |=
             CONVERSATION_IS_PRIVATE | (step->command->shares_reads ? CONVERSATION_SHARES_READS : 0);

@@ -150,8 +150,9 @@ static int list_indexed(void *context, struct bytes after, struct bytes prefix, 
     const struct indexed_source *source = context;
     const struct channel_filter *filter = source->filter;
     SCOPED(buf) own = {};
-    int rc = private_index_list(filter->private_index, filter->skips_end_users, after, prefix,
-                                limit, out);
+    const enum private_list list =
+        filter->skips_end_users ? PRIVATE_NOT_DIRECT_WITHOUT_END_USERS : PRIVATE_NOT_DIRECT;
+    int rc = private_index_list(filter->private_index, list, after, prefix, limit, out);
     if (rc == 0 && filter->skips_end_users) {
         rc = chat_list_private(filter->chat, source->caller, after, prefix, limit, &own);
     }

@@ -13,6 +13,12 @@
 #define INSERTED_AT_ONCE 32 /* each may move megabytes */
 #define ENTRY_BYTES (PRIVATE_ID_BYTES + 1)
 
+static const uint64_t excluded_flags[PRIVATE_LISTS] = {
+    [PRIVATE_NOT_DIRECT] = CONVERSATION_IS_DIRECT,
+    [PRIVATE_WITHOUT_END_USERS] = CONVERSATION_HAS_END_USERS,
+    [PRIVATE_NOT_DIRECT_WITHOUT_END_USERS] = CONVERSATION_IS_DIRECT | CONVERSATION_HAS_END_USERS,
+};
+
 void private_index_init(struct private_index *index)
 {
     *index = (struct private_index){0};
@@ -21,8 +27,9 @@ void private_index_init(struct private_index *index)
 
 static void finish_ids(struct private_ids *ids)
 {
-    buf_finish(&ids->ids);
-    buf_finish(&ids->staff_ids);
+    for (size_t i = 0; i < PRIVATE_LISTS; i++) {
+        buf_finish(&ids->lists[i]);
+    }
     *ids = (struct private_ids){0};
 }
 
@@ -76,13 +83,13 @@ static int index_channel(struct private_ids *ids, struct chat *chat,
     if (rc != 0 || id.size != PRIVATE_ID_BYTES) {
         return rc != 0 ? rc : ERR_CORRUPT;
     }
-    if ((conversation.flags & CONVERSATION_IS_DIRECT) == 0) {
-        private_ids_insert(&ids->ids, id);
+    for (size_t i = 0; rc == 0 && i < PRIVATE_LISTS; i++) {
+        if ((conversation.flags & excluded_flags[i]) == 0) {
+            private_ids_insert(&ids->lists[i], id);
+        }
+        rc = buf_failed(&ids->lists[i]) ? ERR_NOMEM : 0;
     }
-    if ((conversation.flags & (CONVERSATION_IS_DIRECT | CONVERSATION_HAS_END_USERS)) == 0) {
-        private_ids_insert(&ids->staff_ids, id);
-    }
-    return buf_failed(&ids->ids) || buf_failed(&ids->staff_ids) ? ERR_NOMEM : 0;
+    return rc;
 }
 
 /* A draft is completed even if it is too old for this caller, so that no caller starves another. */
@@ -147,11 +154,11 @@ int private_index_update(struct private_index *index, struct chat *chat, uint64_
     return rc == 0 && is_behind ? ERR_BUSY : rc;
 }
 
-int private_index_list(struct private_index *index, bool skips_end_users, struct bytes after,
+int private_index_list(struct private_index *index, enum private_list list, struct bytes after,
                        struct bytes prefix, size_t limit, struct buf *out)
 {
     pthread_mutex_lock(&index->lock);
-    const struct buf *ids = skips_end_users ? &index->complete.staff_ids : &index->complete.ids;
+    const struct buf *ids = &index->complete.lists[list];
     const size_t count = ids->size / ENTRY_BYTES;
     const size_t first = seek(ids, after, prefix);
     for (size_t at = first;

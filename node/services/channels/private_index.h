@@ -1,6 +1,7 @@
-/* The ids of the private channels that are not direct. The store keeps both kinds under random ids,
- * and most are direct. So they are told apart once, when a caller who sees all of them asks, and
- * new ones are then added from the chat's private_log.h. Any thread. Errors: those of the store. */
+/* The ids of the private channels, by kind. The store keeps all kinds under random ids, and most
+ * are direct or have end users. So they are told apart once, when a caller who sees all of them
+ * asks, and new ones are then added from the chat's private_log.h. Any thread. Errors: those of the
+ * store. */
 #ifndef RAFTOGRAM_SERVICES_PRIVATE_INDEX_H
 #define RAFTOGRAM_SERVICES_PRIVATE_INDEX_H
 
@@ -8,10 +9,18 @@
 
 #include <pthread.h>
 
+/* A channel stays in its lists if it gets its first end user later. */
+enum private_list {
+    PRIVATE_NOT_DIRECT,
+    PRIVATE_WITHOUT_END_USERS,
+    PRIVATE_NOT_DIRECT_WITHOUT_END_USERS,
+    PRIVATE_LISTS,
+};
+
 struct private_ids {
-    struct buf ids; /* a list (account.h), ascending; also of the trash, and of deleted channels */
-    struct buf staff_ids; /* the same without those that had end users when they were added */
-    uint64_t index;       /* it has all that existed at this log index */
+    /* Ascending (account.h), also with the trash and with deleted channels. */
+    struct buf lists[PRIVATE_LISTS];
+    uint64_t index; /* it has all that existed at this log index */
 };
 
 struct private_index {
@@ -28,8 +37,8 @@ void private_index_finish(struct private_index *index);
  * Errors: also ERR_BUSY (it has done a slice of the work; call it again). */
 [[nodiscard]] int private_index_update(struct private_index *index, struct chat *chat,
                                        uint64_t needed);
-/* As chat_list_private(). With `skips_end_users`, most channels with end users are left out. */
-[[nodiscard]] int private_index_list(struct private_index *index, bool skips_end_users,
+/* As chat_list_private(). */
+[[nodiscard]] int private_index_list(struct private_index *index, enum private_list list,
                                      struct bytes after, struct bytes prefix, size_t limit,
                                      struct buf *out);
 /* Adds an id to an ascending list of private ids, unless it is there. */

@@ -20,6 +20,16 @@ static void finish_channels(void *state)
     private_index_finish(state);
 }
 
+int channels_list_of_team(struct dispatch *dispatch, uint64_t index, struct bytes after,
+                          size_t limit, struct buf *out)
+{
+    struct private_index *ids = dispatch_state_of(dispatch, &channels_service);
+    const int rc = private_index_update(ids, dispatch->chat, index);
+    return rc != 0 ? rc
+                   : private_index_list(ids, PRIVATE_WITHOUT_END_USERS, after, (struct bytes){0},
+                                        limit, out);
+}
+
 const struct service channels_service = {
     .methods = {channel_methods, private_methods},
     .rules = channels_rules,

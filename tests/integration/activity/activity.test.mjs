@@ -5,6 +5,7 @@ import { Team, basic, bearer } from '../lib/accounts.mjs';
 import { DAY_MS, HOUR_MS, setClock } from '../lib/clock.mjs';
 import { runDaemon, until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
+import { addEndUser, callAsBackend, createApplicationTeam, createRoom } from '../lib/end_users.mjs';
 import { IrcClient } from '../lib/irc.mjs';
 import { PASSWORD, saveSecret } from '../lib/logins.mjs';
 
@@ -120,6 +121,29 @@ test('the weeks count the messages of all kinds of channels', async (t) => {
     weeks.map((week) => Number(week.messageCount)),
     [...Array(9).fill(0), 41, 0, 3],
   );
+});
+
+test('the weeks leave out channels with end users, and follow new and deleted channels', async (t) => {
+  const team = await createApplicationTeam({ size: 1 });
+  t.after(() => team.destroy());
+  await team.start();
+  const count = async () =>
+    (await team.call(team.root, 'GetActivity')).weeks.reduce((sum, week) => sum + Number(week.messageCount), 0);
+  const { userId } = await addEndUser(team, 'customer');
+  const ann = await team.join('ann', ['agent']);
+  /** @param {string} channelId */
+  const send = async (channelId) => Number((await team.call(ann, 'SendMessage', { channelId })).sequence);
+  await send(await createRoom(team, [userId, 'ann']));
+  assert.equal(await count(), 0);
+  const rooms = await Promise.all(Array.from({ length: 40 }, () => createRoom(team, ['ann'])));
+  const [each] = await Promise.all(rooms.map(send));
+  assert.equal(await count(), 40 * each);
+  await callAsBackend(team, 'AddChannelMembers', { channelId: rooms[0], userIds: [userId] });
+  await callAsBackend(team, 'DeleteChannel', { channelId: rooms[1] });
+  assert.equal(await count(), 38 * each);
+  const { channelId } = (await team.call(ann, 'OpenDirect', { userIds: ['root'] })).channel;
+  const inDirect = await send(channelId);
+  assert.equal(await count(), 38 * each + inDirect);
 });
 
 test('each token has the day of its last use', async (t) => {
