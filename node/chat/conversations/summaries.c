@@ -1,6 +1,6 @@
-/* The cache of summaries has one slot for each hash, and the latest channel to use a slot keeps it.
- * A message that a search has ruled out never becomes the last message, so the search after a
- * change reads only what is new. */
+/* The cache of summaries has a pair of slots for each hash, and a third channel replaces the older
+ * summary. A message that a search has ruled out never becomes the last message, so the search
+ * after a change reads only what is new. */
 #include "chat/conversations/summaries.h"
 
 #include "base/check.h"
@@ -50,15 +50,37 @@ void summaries_destroy(struct summaries *summaries)
 
 /* ---- the cache ---- */
 
+static size_t place_of(const void *id)
+{
+    return table_hash(id, PRIVATE_ID_BYTES) % SLOT_COUNT;
+}
+
+/* Returns the channel's slot, or else the one that it would take. Under the lock. */
 static struct conversation_summary *slot_of(struct summaries *summaries, const void *id)
 {
-    return &summaries->slots[table_hash(id, PRIVATE_ID_BYTES) % SLOT_COUNT];
+    const size_t place = place_of(id);
+    struct conversation_summary *first = &summaries->slots[place];
+    struct conversation_summary *second = &summaries->slots[place ^ 1];
+    if (memcmp(first->id, id, PRIVATE_ID_BYTES) == 0) {
+        return first;
+    }
+    return memcmp(second->id, id, PRIVATE_ID_BYTES) == 0 || second->index < first->index ? second
+                                                                                         : first;
+}
+
+void summaries_prefetch(const struct summaries *summaries, struct bytes id)
+{
+    CHECK(id.size == PRIVATE_ID_BYTES);
+    const struct conversation_summary *slot = &summaries->slots[place_of(id.data)];
+    __builtin_prefetch(slot);
+    __builtin_prefetch(&slot->number);
+    __builtin_prefetch(&slot->skip_last);
 }
 
 static void save(struct summaries *summaries, const struct conversation_summary *summary)
 {
-    struct conversation_summary *slot = slot_of(summaries, summary->id);
     pthread_mutex_lock(&summaries->lock);
+    struct conversation_summary *slot = slot_of(summaries, summary->id);
     if (slot->number != summary->number || slot->index <= summary->index) {
         *slot = *summary;
     }
@@ -121,9 +143,8 @@ int summaries_get(struct summaries *summaries, struct bytes id, size_t *budget,
                   struct conversation_summary *out)
 {
     CHECK(id.size == PRIVATE_ID_BYTES);
-    const struct conversation_summary *slot = slot_of(summaries, id.data);
     pthread_mutex_lock(&summaries->lock);
-    struct conversation_summary summary = *slot;
+    struct conversation_summary summary = *slot_of(summaries, id.data);
     pthread_mutex_unlock(&summaries->lock);
     walk_charge(budget, 1);
     if (memcmp(summary.id, id.data, id.size) != 0) {
