@@ -28,7 +28,7 @@ function contentOf(recipient) {
   if (typeof recipient === 'string') return [avatar(recipient), nameElement(recipient)];
   return recipient.isDirect
     ? [signOf(recipient, tab.name), make('bdi', { class: 'name' }, recipient.name)]
-    : channelRowContent(recipient);
+    : channelRowContent(recipient, recipient.hasEndUsers ? t('A customer reads here') : '');
 }
 
 export class RecipientPicker {

@@ -6,6 +6,7 @@ import { findings } from '../lib/axe.mjs';
 import { say, shot } from '../lib/browser.mjs';
 import { desk } from '../lib/desk.mjs';
 import { openDetails } from '../lib/details.mjs';
+import { act } from '../lib/message_actions.mjs';
 import { press, see } from '../lib/office.mjs';
 import { find } from '../lib/sidebar.mjs';
 
@@ -84,6 +85,17 @@ test('a customer is suggested for a mention in their conversation, and nowhere e
   await find(page, 'ze');
   await page.locator('dialog').getByRole('option', { name: 'Zeno' }).waitFor();
   assert.equal(await page.getByRole('option', { name: 'Zelda' }).count(), 0);
+});
+
+test('Forward says that a customer reads a conversation before it is chosen', async () => {
+  const waiting = await scene.customer('u-5');
+  await waiting.say('Any news?');
+  await scene.bob.send({ channelId: 'general', text: 'our margin' });
+  const page = await scene.open(scene.ann, '#general');
+  await act(page.locator('#messages .message', { hasText: 'our margin' }), 'Forward');
+  await see(page, '#forward-dialog .row-button', /^\W*general\s*$/);
+  await page.getByRole('searchbox', { name: 'Forward to' }).fill('u-5');
+  await see(page, '#forward-dialog .row-button', 'Order of u-5 A customer reads here');
 });
 
 test('an admin disables and erases a customer, and removes a webhook for all conversations', async () => {
