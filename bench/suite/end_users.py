@@ -29,7 +29,7 @@ QUICK_LARGE = 2000
 SMALL_DIVISOR = 100
 INBOX_DIVISOR = 20
 STAFF_ROOMS = 10
-CONNECTIONS = 64  # of the set-up
+CONNECTIONS = 192  # of the set-up, whose calls share commits; below limits.per_client.calls
 BATCH = 500
 CALLS = 200  # of each kind, in a round
 QUICK_CALLS = 20
@@ -37,6 +37,7 @@ CALLS_SECONDS = 1.0  # slower calls are repeated less often
 HOOK_RATE = 2000
 HOOK_BATCH = 20
 HOOK_SECONDS = 5
+HOOK_LEAD_SECONDS = 0.1  # for the connections to open
 ROLES = """\
     admin: {channels: {"*": [read, send, create, send_as, moderate, manage]}, cluster: [status, users],
             conversations: [create, manage]}
@@ -79,8 +80,9 @@ def path_of(method: str) -> str:
     return (ACCOUNTS if method in ("SetEndUser", "ListUsers", "GetActivity") else MESSENGER) + method
 
 
-async def call_in_parallel(address: str, token: str, method: str, requests: Sequence[Result]) -> list[Result]:
-    """http.client would take longer than the cluster does."""
+async def call_in_parallel(address: str, token: str, method: str, requests: Sequence[Result],
+                           due: Sequence[float]) -> list[Result]:
+    """http.client would take longer than the cluster does. `due` may have a wall time for each request."""
     responses: list[Result] = [{}] * len(requests)
     pending = iter(enumerate(requests))
     head = (f"POST {path_of(method)} HTTP/1.1\r\nhost: {address}\r\nauthorization: Bearer {token}\r\n"
@@ -90,6 +92,8 @@ async def call_in_parallel(address: str, token: str, method: str, requests: Sequ
         reader, writer = await asyncio.open_connection(*address.split(":"))
         with contextlib.closing(writer):
             for place, request in pending:
+                if due:
+                    await asyncio.sleep(due[place] - time.time())
                 body = json.dumps(request).encode()
                 writer.write(head % len(body) + body)
                 headers = (await reader.readuntil(b"\r\n\r\n")).lower()
@@ -132,9 +136,9 @@ class Shop:
     def client(self, who: str) -> contextlib.closing[Client]:
         return contextlib.closing(self.service.client(self.tokens[who]))
 
-    def call_all(self, who: str, method: str, requests: Iterable[Result]) -> list[Result]:
+    def call_all(self, who: str, method: str, requests: Iterable[Result], due: Sequence[float] = ()) -> list[Result]:
         address = self.service.cluster.http_address(self.service.leader)
-        return asyncio.run(call_in_parallel(address, self.tokens[who], method, list(requests)))
+        return asyncio.run(call_in_parallel(address, self.tokens[who], method, list(requests), due))
 
     def add_rooms(self, count: int, staff: Sequence[str] = (), shares_reads: bool = False) -> list[str]:
         """Each has a new end user, and one message."""
@@ -194,7 +198,7 @@ class Section(goals.Section):
         code_file.write_text(secrets.token_urlsafe())
         cluster = clusters.Raftogram(self.folder, self.daemon, name, nodes, (
             f"auth:\n  mode: required\n  accounts: {{enabled: true, setup_code_file: {code_file}}}\n"
-            f"  roles:\n{ROLES}{settings}"))
+            f"  roles:\n{ROLES}limits: {{per_client: {{connections: {4 * CONNECTIONS}}}}}\n{settings}"))
         with running(cluster, self.arguments.keep) as service:
             yield Shop(service, code_file.read_text())
 
@@ -262,17 +266,19 @@ class Section(goals.Section):
                 "mark": (lambda: write_us(plain, ordinary[plain], True), lambda: write_us(desk, ordinary[desk], True)),
             })
 
-    def send_on_schedule(self, client: Client, rooms: list[str]) -> list[float]:
-        """Returns the time at which each message was due. Consecutive ones go to different rooms."""
+    def send_on_schedule(self, shop: Shop, rooms: list[str]) -> list[float]:
+        """Returns the time at which each message was due. Consecutive ones go to different rooms.
+
+        A batch does not wait for the one before it, or the latency of a commit would limit the rate.
+        """
         count = HOOK_RATE * (1 if self.arguments.quick else HOOK_SECONDS)
-        begin, due = time.time(), list[float]()
-        for first in range(0, count, HOOK_BATCH):
-            due += [begin + first / HOOK_RATE] * HOOK_BATCH
-            time.sleep(max(0, due[-1] - time.time()))
-            client.call("SendMessages", {"messages": [
-                {"channelId": rooms[number % len(rooms)], "text": "x" * self.arguments.size}
-                for number in range(first, first + HOOK_BATCH)]})
-        return due
+        firsts = range(0, count, HOOK_BATCH)
+        batches = [{"messages": [{"channelId": rooms[number % len(rooms)], "text": "x" * self.arguments.size}
+                                 for number in range(first, first + HOOK_BATCH)]} for first in firsts]
+        begin = time.time() + HOOK_LEAD_SECONDS
+        due = [begin + first / HOOK_RATE for first in firsts]
+        shop.call_all("backend", "SendMessages", batches, due)
+        return [moment for moment in due for _ in range(HOOK_BATCH)]
 
     def hook(self) -> list[Result]:
         """The lag is the time from the nth message to the nth delivery."""
@@ -287,14 +293,14 @@ class Section(goals.Section):
             with shop.client("backend") as backend:
                 backend.call("CreateOutgoingHook", {"allConversations": True, "name": "bench",
                                                     "url": f"http://{receiver.address}/"}, HOOKS)
-                delivered = 0
-                for _ in range(self.arguments.rounds):
-                    due = self.send_on_schedule(backend, rooms)
-                    arrivals = sorted(receiver.await_deliveries(delivered + len(due))[delivered:])
-                    delivered += len(due)
-                    lags = [(arrival - moment) * 1000 for moment, arrival in zip(due, arrivals, strict=True)]
-                    rounds.append({"rate": len(due) / (arrivals[-1] - due[0]), "p50": statistics.median(lags),
-                                   "worst": max(lags)})
+            delivered = 0
+            for _ in range(self.arguments.rounds):
+                due = self.send_on_schedule(shop, rooms)
+                arrivals = sorted(receiver.await_deliveries(delivered + len(due))[delivered:])
+                delivered += len(due)
+                lags = [(arrival - moment) * 1000 for moment, arrival in zip(due, arrivals, strict=True)]
+                rounds.append({"rate": len(due) / (arrivals[-1] - due[0]), "p50": statistics.median(lags),
+                               "worst": max(lags)})
         return rounds
 
     def run(self, say: Callable[[str], None]) -> Result:
