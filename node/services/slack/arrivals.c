@@ -22,7 +22,7 @@ static void check(struct bot *bot, int rc)
     if (rc != 0 && rc != ERR_NOT_FOUND) {
         bot->survey.is_needed = true;
         if (rc != ERR_FULL) {
-            relay_note_error(bot->relay, rc);
+            slack_relay_note_error(bot->relay, rc);
         }
     }
 }

@@ -648,7 +648,7 @@ static void step(struct cursor *cursor, struct slack_stream *stream)
     if (rc == 0 || rc == ERR_BUSY) {
         queue_if_ready(cursor);
     } else if (rc != ERR_TRIMMED && rc != ERR_NOT_FOUND) {
-        relay_note_error(relay, rc);
+        slack_relay_note_error(relay, rc);
     }
 }
 

@@ -78,7 +78,7 @@ static int read_lease(struct bot *bot)
         bot->read_index = index;
         bot->read_ns = relay->now_ns;
     } else {
-        relay_note_error(relay, rc);
+        slack_relay_note_error(relay, rc);
     }
     if (rc == 0 && bot->has_lease != (bot->seen_holder == bot->holder)) {
         bot->patient_until_ns = bot->has_lease ? relay->now_ns + PATIENCE_NS : 0;

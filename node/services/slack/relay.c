@@ -376,7 +376,7 @@ static void read_metrics(void *context, void *out)
 
 /* ---- life ---- */
 
-int relay_start(struct dispatch *dispatch, void *state)
+int slack_relay_start(struct dispatch *dispatch, void *state)
 {
     struct relay *relay = state;
     relay->dispatch = dispatch;
@@ -394,7 +394,7 @@ int relay_start(struct dispatch *dispatch, void *state)
     return 0;
 }
 
-void relay_end_streams(void *state)
+void slack_relay_end_streams(void *state)
 {
     struct relay *relay = state;
     pthread_mutex_lock(&relay->lock);
@@ -404,7 +404,7 @@ void relay_end_streams(void *state)
     pthread_mutex_unlock(&relay->lock);
 }
 
-void relay_stop(void *state)
+void slack_relay_stop(void *state)
 {
     struct relay *relay = state;
     dispatch_remove_metrics(relay->dispatch, &relay->metrics);
@@ -416,7 +416,7 @@ void relay_stop(void *state)
     }
 }
 
-void relay_finish(void *state)
+void slack_relay_finish(void *state)
 {
     struct relay *relay = state;
     if (relay->has_thread) {

@@ -5,9 +5,9 @@
 struct dispatch;
 
 /* These are the functions of the service, whose state is a struct relay. */
-[[nodiscard]] int relay_start(struct dispatch *dispatch, void *state);
-void relay_end_streams(void *state);
-void relay_stop(void *state);
-void relay_finish(void *state);
+[[nodiscard]] int slack_relay_start(struct dispatch *dispatch, void *state);
+void slack_relay_end_streams(void *state);
+void slack_relay_stop(void *state);
+void slack_relay_finish(void *state);
 
 #endif

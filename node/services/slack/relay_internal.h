@@ -235,7 +235,7 @@ void stream_give(struct slack_stream *stream, struct slack_batch *batch);
 void stream_end(struct slack_stream *stream, const struct dispatch_status *status);
 void stream_destroy(struct slack_stream *stream);
 /* Logs an error of the store, at a limited rate. */
-void relay_note_error(struct relay *relay, int error);
+void slack_relay_note_error(struct relay *relay, int error);
 
 /* ---- batches.c ---- */
 

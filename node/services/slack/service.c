@@ -38,8 +38,8 @@ const struct service slack_service = {
     .rules = rules,
     .refusals = refusals,
     .state_size = sizeof(struct relay),
-    .start = relay_start,
-    .end_streams = relay_end_streams,
-    .stop = relay_stop,
-    .finish = relay_finish,
+    .start = slack_relay_start,
+    .end_streams = slack_relay_end_streams,
+    .stop = slack_relay_stop,
+    .finish = slack_relay_finish,
 };

@@ -115,7 +115,7 @@ void stream_destroy(struct slack_stream *stream)
     free(stream);
 }
 
-void relay_note_error(struct relay *relay, int error)
+void slack_relay_note_error(struct relay *relay, int error)
 {
     uint64_t suppressed;
     if (log_limit_passes(&relay->error_log, relay->now_ns, error_text(error), &suppressed)) {
