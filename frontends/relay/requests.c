@@ -23,9 +23,8 @@
 #define WAIT_NS (2 * NS_PER_S)
 #define RETRY_NS (25 * NS_PER_MS)
 #define WAITING_MAX 512
-#define STREAM_QUEUE_BYTES_MAX                                        \
-    (512u << 10) /* beyond which a client does not read its responses \
-                  */
+/* A client with more unsent output does not read its responses. */
+#define STREAM_QUEUE_BYTES_MAX (512u << 10)
 
 /* The error codes of RFC 8489 and RFC 8656. */
 enum {
@@ -118,17 +117,35 @@ static void respond(struct exchange *exchange)
     relay_send(exchange->relay, exchange->path, &exchange->response, (struct bytes){0});
 }
 
+static struct relay_rate *responses_to(struct relay *relay, const struct relay_path *path)
+{
+    const struct in6_addr *ip = &path->route.remote;
+    const uint32_t hash =
+        table_hash(ip, IN6_IS_ADDR_V4MAPPED(ip) ? sizeof(*ip) : IPV6_NETWORK_BYTES);
+    return &relay->responses[hash % RELAY_BUCKETS];
+}
+
+static bool take_response(struct relay_rate *rate, uint64_t now_ns)
+{
+    return relay_rate_take(rate, now_ns, 1, ADDRESS_RESPONSES_PER_S, ADDRESS_RESPONSES_BURST);
+}
+
+/* Checking credentials takes several MACs and a read of the store, on the loop that carries all
+ * media. So an address that has used up its responses gets no check, except for its allocations. */
+static bool may_check(struct relay *relay, const struct relay_path *path)
+{
+    struct relay_rate copy = *responses_to(relay, path);
+    return path->stream != NULL || take_response(&copy, net_now_ns(relay->loop)) ||
+           relay_find(relay, path) != NULL;
+}
+
 /* For a request without valid credentials. A stream has a limit of its own. A client that has
  * proved its address is exempt from the total, which forged packets can use up. */
 static bool may_respond(struct relay *relay, const struct relay_path *path, bool is_proved)
 {
     const uint64_t now_ns = net_now_ns(relay->loop);
-    const struct in6_addr *ip = &path->route.remote;
-    const uint32_t hash =
-        table_hash(ip, IN6_IS_ADDR_V4MAPPED(ip) ? sizeof(*ip) : IPV6_NETWORK_BYTES);
     if (path->stream != NULL ||
-        (relay_rate_take(&relay->responses[hash % RELAY_BUCKETS], now_ns, 1,
-                         ADDRESS_RESPONSES_PER_S, ADDRESS_RESPONSES_BURST) &&
+        (take_response(responses_to(relay, path), now_ns) &&
          (is_proved || relay_rate_take(&relay->all_responses, now_ns, 1, ALL_RESPONSES_PER_S,
                                        ALL_RESPONSES_PER_S)))) {
         return true;
@@ -400,7 +417,8 @@ bool relay_serve(struct relay *relay, const struct relay_path *path,
     const bool is_signed = request->method != STUN_BINDING && request->integrity.data != NULL &&
                            request->username.size > 0 &&
                            request->username.size <= CALLS_USERNAME_BYTES_MAX;
-    const bool has_nonce = is_signed && relay_is_fresh_nonce(relay, path, request->nonce);
+    const bool has_nonce =
+        is_signed && may_check(relay, path) && relay_is_fresh_nonce(relay, path, request->nonce);
     const bool lacks_grant = has_nonce && !authenticate(&exchange);
     if (exchange.participant != NULL) {
         serve_authenticated(&exchange);

@@ -219,6 +219,24 @@ test('responses without credentials are small, and limited for each address', as
   assert.ok(stream.responses.size < 1000);
 });
 
+test('an address that keeps sending wrong credentials has them checked only where it has an allocation', async () => {
+  const { ann } = await startCall();
+  const from = '127.0.0.4';
+  const [settled, client] = [await allocate('udp', ann, { from }), await open('udp', ann, { from })];
+  await client.greet();
+  const right = client.sign(METHOD.refresh, []);
+  client.credentials = { ...ann, credential: 'wrong' };
+  const wrong = client.sign(METHOD.refresh, []);
+  const dropped = await grown('dropped_unauthenticated');
+  let wrongCount = 0;
+  await until('requests to be dropped unchecked', async () => {
+    for (const packet of [...Array(100).fill(wrong), ...Array(150).fill(right)]) client.write(packet);
+    wrongCount += 100;
+    assert.equal(await settled.refresh(), 0);
+    return (await dropped()) > wrongCount;
+  });
+});
+
 test('malformed packets are dropped and counted, and a stream may be cut anywhere', async () => {
   const { ann, bob } = await startCall();
   const [a, b] = [await allocate('udp', ann), await allocate('tcp', bob)];
