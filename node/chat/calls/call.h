@@ -37,7 +37,7 @@ struct call_participant {
     uint64_t joined_ms;
     struct bytes request; /* a digest by which a repeated join is known */
     uint64_t media;
-    uint64_t is_guest;
+    uint64_t is_guest; /* when they joined */
     uint64_t login;
     struct bytes token; /* the id of the account's token with which they have joined, if any */
     struct bytes roles;
@@ -115,7 +115,7 @@ enum call_operation {
     CALL_LEAVE = 2,     /* life, who (user_id, joined_index) */
     CALL_SET_MEDIA = 3, /* life, who (user_id, joined_index, media) */
     CALL_DECLINE = 4,   /* life, sequence, who (user_id) */
-    /* The leader's: life, sequence, removed, ends_ringing. It also updates who is a guest. */
+    /* The leader's: life, sequence, removed, ends_ringing. */
     CALL_SWEEP = 5,
 };
 

@@ -35,6 +35,9 @@ static void move_here(struct record_access *records, struct bytes user_id, uint6
         struct call_participant *participant = call_find_user(&other.participants, user_id);
         if (participant != NULL) {
             call_edit_remove(&other, participant);
+            if (call_edit_is_restored(&other)) {
+                call_edit_remove_all(&other);
+            }
             call_edit_store(&other);
         }
     }
@@ -249,10 +252,6 @@ static void sweep(struct call_edit *edit, const struct call_change *change)
     }
     if (change->ends_ringing != 0) {
         end_ringing(edit);
-    }
-    for (size_t i = 0; i < edit->participants.count; i++) {
-        struct call_participant *participant = &edit->participants.items[i];
-        participant->is_guest = calls_is_guest(edit->records, participant->user_id);
     }
     call_edit_store(edit);
 }

@@ -1,6 +1,6 @@
 /* SendCallSignal and WaitForCall. They need no leader: a participant's id has the log index of the
- * join, so a node can tell a part that has ended from one that it has not applied yet. Whoever is a
- * participant may call them, since the leader removes those who lose access (review.c). */
+ * join, so a node can tell a part that has ended from one that it has not applied yet. The leader
+ * removes the participants who lose access (review.c). */
 #include "base/errors.h"
 #include "dispatch/waits.h"
 #include "services/calls/state.h"
@@ -38,8 +38,11 @@ static bool find_call(struct work *work, const char *participant_id, const char 
     const struct call_participant *own = call_find_participant(&found->participants, id->index);
     const bool may_be_in_call = own != NULL ? bytes_equal(own->user_id, bytes_of_text(user_id))
                                             : id->index > found->applied;
-    return (may_be_in_call && work->dispatch->options.calls.is_enabled) ||
-           work_refuse(work, COMMAND_NOT_IN_CALL);
+    if (!may_be_in_call || !work->dispatch->options.calls.is_enabled) {
+        return work_refuse(work, COMMAND_NOT_IN_CALL);
+    }
+    const bool has_been_checked = work->progress != NULL; /* a wait that has woken up */
+    return own == NULL || has_been_checked || calls_check_credential(work, found, own);
 }
 
 /* ---- SendCallSignal ---- */

@@ -3,6 +3,7 @@
 #include "base/errors.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/accounts/origins.h"
+#include "chat/make_private/move_queries.h"
 #include "dispatch/login/account_status.h"
 #include "driver/jobs/leader_job.h"
 #include "services/calls/state.h"
@@ -120,6 +121,11 @@ static int check_access(struct dispatch *dispatch, const struct channel_info *ch
     return rc;
 }
 
+static bool is_refusal(int rc)
+{
+    return rc == ERR_NOT_FOUND || rc == ERR_ACCESS;
+}
+
 int calls_review_participant(void *context, const struct call_review *review, bool *may_stay)
 {
     struct dispatch *dispatch = context;
@@ -142,9 +148,28 @@ int calls_review_participant(void *context, const struct call_review *review, bo
     if (rc == 0) {
         rc = check_access(dispatch, review->channel, participant);
     }
-    if (rc != 0 && rc != ERR_NOT_FOUND && rc != ERR_ACCESS) {
+    if (rc != 0 && !is_refusal(rc)) {
         return rc;
     }
     *may_stay = rc == 0;
     return 0;
+}
+
+bool calls_check_credential(struct work *work, const struct found_call *found,
+                            const struct call_participant *participant)
+{
+    struct dispatch *dispatch = work->dispatch;
+    struct channel_info channel, seen;
+    if (chat_find_recorded_channel(dispatch->chat, found->call.stored_id, &channel) != 0) {
+        return true; /* the leader ends a call without a channel */
+    }
+    const int rc = channel_access_find(dispatch, &work->call->caller, bytes_of_text(channel.id),
+                                       CHANNEL_POST, &seen);
+    /* If the credential of the join is refused too, the leader is about to remove them. */
+    if (!is_refusal(rc) || is_refusal(check_access(dispatch, &channel, participant))) {
+        return true;
+    }
+    work->is_denied = true;
+    return work_fail(work, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
+                     "this credential may not post in the conversation of the call");
 }

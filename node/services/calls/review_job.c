@@ -15,16 +15,18 @@ struct round {
     struct record_key after;
 };
 
-/* Sets `*is_outdated` if the account has become a guest, or ceased to be one. */
-static int compare_guest(struct chat *chat, const struct call_participant *participant,
-                         bool *is_outdated)
+/* Whoever has become a guest must join again, because browsers keep a direct path that works. */
+static int check_guest(struct chat *chat, const struct call_participant *participant,
+                       bool *may_stay)
 {
     SCOPED(buf) memory = {};
     struct account account;
     const int rc = account_is_id(participant->user_id)
                        ? chat_find_account(chat, participant->user_id, &memory, &account)
                        : ERR_NOT_FOUND;
-    *is_outdated |= rc == 0 && account_is_guest(&account) != (participant->is_guest != 0);
+    if (rc == 0 && account_is_guest(&account) && participant->is_guest == 0) {
+        *may_stay = false;
+    }
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -55,15 +57,14 @@ static int review_call(struct job_step *step, uint64_t life, const struct runnin
                                  .sequence = call->sequence,
                                  .removed = {removed, 0},
                                  .ends_ringing = is_ringing_over(call, step->node->log_time_ms)};
-    bool is_outdated = false;
     call_read_participants(call, &participants);
     rc = 0;
     for (size_t i = 0; i < participants.count; i++) {
         const struct call_review review = {life, &channel, &participants.items[i], round->since_ns,
                                            step->now_ns};
         bool may_stay = is_open;
-        int error = compare_guest(step->chat, review.participant, &is_outdated);
-        if (error == 0 && is_open && settings->review_participant != NULL) {
+        int error = check_guest(step->chat, review.participant, &may_stay);
+        if (error == 0 && may_stay && settings->review_participant != NULL) {
             error = settings->review_participant(settings->context, &review, &may_stay);
         }
         if (!may_stay) {
@@ -72,7 +73,7 @@ static int review_call(struct job_step *step, uint64_t life, const struct runnin
         }
         rc = error != 0 ? error : rc;
     }
-    if (change.removed.size > 0 || change.ends_ringing != 0 || is_outdated) {
+    if (change.removed.size > 0 || change.ends_ringing != 0) {
         call_append_command(&change, NULL, step->command);
     }
     return rc;

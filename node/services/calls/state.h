@@ -114,5 +114,9 @@ struct relay_credential {
 
 /* Sets the login, token and roles, by which the leader checks the caller later. */
 void calls_describe_login(struct work *work, struct call_participant *out, struct buf *roles);
+/* Refuses a participant whose present credential, such as a renewed JWT, has lost the access that
+ * the one of their join had. The leader cannot notice that. False: the call has been ended. */
+[[nodiscard]] bool calls_check_credential(struct work *work, const struct found_call *found,
+                                          const struct call_participant *participant);
 
 #endif

@@ -223,12 +223,14 @@ describe('the leader ends the part of somebody who never asks again', { concurre
   }
 });
 
-test('a new guest stays where they are a member, and is marked; an erased person leaves the history', async () => {
+test('a new guest must join again, and is then marked; an erased person leaves the history', async () => {
   await team.join('gia', ['staff']);
   const channelId = await privateChannel({ memberIds: ['gia'] });
   const ann = await join('ann', channelId);
-  const gia = await join('gia', channelId);
+  const asMember = await join('gia', channelId);
   await call('boss', 'SetGuest', { userId: 'gia', isGuest: true });
+  assert.equal(await asMember.ended(), NOT_IN_CALL);
+  const gia = await join('gia', channelId);
   await ann.waitUntil(() => ann.call.participants[1]?.isGuest);
   for (const participant of [ann, gia]) await participant.request('LeaveCall');
   await call('boss', 'SetDisabled', { userId: 'gia', isDisabled: true });
@@ -253,6 +255,18 @@ test('the session of the latest wait counts, and reloaded roles count', async ()
   assert.deepEqual(ann.userIds, ['dan', 'ann']);
   await call(renewed, 'Logout');
   await ann.waitUntil(() => ann.userIds.length === 1);
+});
+
+test('a renewed JWT that may no longer post can neither stay nor signal', async () => {
+  const channelId = await publicChannel();
+  const ann = await join('ann', channelId);
+  const joe = await join(withJwt('joe'), channelId);
+  await ann.signal(joe, 1, 'offer');
+  joe.caller = as(withJwt('joe', 'reader'));
+  await refuses(joe.wait(), 'PERMISSION_DENIED FORBIDDEN');
+  await refuses(joe.signal(ann, 1, 'answer'), 'PERMISSION_DENIED FORBIDDEN');
+  await joe.request('LeaveCall');
+  await ann.waitUntil(() => ann.call.version !== ann.joined.call.version && ann.userIds.length === 1);
 });
 
 test('a call outlives the leader, and signals need no quorum', async () => {

@@ -172,13 +172,18 @@ static void test_a_call_whose_message_is_deleted_leaves_no_record(void **)
     assert_int_equal(attendees.size, 0);
 }
 
-static void test_a_restored_cluster_has_no_running_call(void **)
+static void change_cluster_id(void)
 {
     static const uint8_t other_id[CLUSTER_ID_BYTES] = {1};
-    (void)join("ann", "a");
     chat_apply_begin(f->chat);
     assert_int_equal(chat_apply_config(f->chat, next_index(f), 1, (struct bytes){0}, other_id), 0);
     chat_apply_end(f->chat);
+}
+
+static void test_a_restored_cluster_has_no_running_call(void **)
+{
+    (void)join("ann", "a");
+    change_cluster_id();
     assert_int_equal(call_in("a").version, 0);
     now_ms += 1000;
     (void)join("bob", "a");
@@ -187,6 +192,16 @@ static void test_a_restored_cluster_has_no_running_call(void **)
     assert_int_equal(CHAT_FIND(f->chat, NULL, &ended, ended_call_record, life_of("a"), UINT64_C(1)),
                      0);
     assert_int_equal(ended.ended_ms, NOW_MS);
+}
+
+static void test_moving_out_of_a_restored_call_does_not_revive_it(void **)
+{
+    DONE(f, create_command("b", ""));
+    (void)join("ann", "a");
+    (void)join("bob", "a");
+    change_cluster_id();
+    (void)join("ann", "b");
+    assert_int_equal(call_in("a").version, 0);
 }
 
 static void test_nothing_is_looked_up_without_calls(void **)
@@ -225,6 +240,7 @@ int main(void)
         CALL_TEST(test_a_caller_rings_three_times_in_ten_minutes),
         CALL_TEST(test_a_call_whose_message_is_deleted_leaves_no_record),
         CALL_TEST(test_a_restored_cluster_has_no_running_call),
+        CALL_TEST(test_moving_out_of_a_restored_call_does_not_revive_it),
         CALL_TEST(test_nothing_is_looked_up_without_calls),
         CALL_TEST(test_invalid_changes_are_refused),
     };
