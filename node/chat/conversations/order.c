@@ -158,9 +158,6 @@ static int collect_some(struct conversation_order *order, size_t *budget)
     int rc = chat_list_private(order->chat, order->subject, bytes_of_text(order->collected_id),
                                (struct bytes){0}, COLLECTED_AT_ONCE, &list);
     struct bytes ids = buf_bytes(&list);
-    for (struct bytes id, rest = ids; rc == 0 && account_list_next(&rest, &id);) {
-        summaries_prefetch(order->summaries, id);
-    }
     size_t count = 0;
     for (struct bytes id; rc == 0 && account_list_next(&ids, &id); count++) {
         rc = collect_one(order, id, budget);

@@ -1,6 +1,6 @@
-/* The cache of summaries has a pair of slots for each hash, and a third channel replaces the older
- * summary. A message that a search has ruled out never becomes the last message, so the search
- * after a change reads only what is new. */
+/* The cache of summaries has one place for each hash, and the latest channel to use a place keeps
+ * it. A message that a search has ruled out never becomes the last message, so the search after a
+ * change reads only what is new. */
 #include "chat/conversations/summaries.h"
 
 #include "base/check.h"
@@ -17,7 +17,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-static constexpr size_t SLOT_COUNT = 65536;
+static constexpr size_t SLOT_COUNT = UINT16_MAX + 1;
+static constexpr size_t PLACE_COUNT = 4 * SLOT_COUNT;
 /* A search usually ends at its first message, so its pages start with one, and grow. */
 static constexpr size_t PAGE_GROWTH = 4;
 static constexpr size_t SEARCHED_AT_ONCE = 256;
@@ -25,6 +26,9 @@ static constexpr size_t SEARCHED_AT_ONCE = 256;
 struct summaries {
     struct chat *chat;
     pthread_mutex_t lock;
+    /* Slots are used in turn, so that one reader's channels are next to each other in memory. */
+    uint16_t newest_slot;
+    uint16_t slot_numbers[PLACE_COUNT];
     struct conversation_summary slots[SLOT_COUNT];
 };
 
@@ -52,35 +56,17 @@ void summaries_destroy(struct summaries *summaries)
 
 static size_t place_of(const void *id)
 {
-    return table_hash(id, PRIVATE_ID_BYTES) % SLOT_COUNT;
-}
-
-/* Returns the channel's slot, or else the one that it would take. Under the lock. */
-static struct conversation_summary *slot_of(struct summaries *summaries, const void *id)
-{
-    const size_t place = place_of(id);
-    struct conversation_summary *first = &summaries->slots[place];
-    struct conversation_summary *second = &summaries->slots[place ^ 1];
-    if (memcmp(first->id, id, PRIVATE_ID_BYTES) == 0) {
-        return first;
-    }
-    return memcmp(second->id, id, PRIVATE_ID_BYTES) == 0 || second->index < first->index ? second
-                                                                                         : first;
-}
-
-void summaries_prefetch(const struct summaries *summaries, struct bytes id)
-{
-    CHECK(id.size == PRIVATE_ID_BYTES);
-    const struct conversation_summary *slot = &summaries->slots[place_of(id.data)];
-    __builtin_prefetch(slot);
-    __builtin_prefetch(&slot->number);
-    __builtin_prefetch(&slot->skip_last);
+    return table_hash(id, PRIVATE_ID_BYTES) % PLACE_COUNT;
 }
 
 static void save(struct summaries *summaries, const struct conversation_summary *summary)
 {
+    const size_t place = place_of(summary->id);
     pthread_mutex_lock(&summaries->lock);
-    struct conversation_summary *slot = slot_of(summaries, summary->id);
+    if (place_of(summaries->slots[summaries->slot_numbers[place]].id) != place) {
+        summaries->slot_numbers[place] = ++summaries->newest_slot;
+    }
+    struct conversation_summary *slot = &summaries->slots[summaries->slot_numbers[place]];
     if (slot->number != summary->number || slot->index <= summary->index) {
         *slot = *summary;
     }
@@ -143,8 +129,9 @@ int summaries_get(struct summaries *summaries, struct bytes id, size_t *budget,
                   struct conversation_summary *out)
 {
     CHECK(id.size == PRIVATE_ID_BYTES);
+    const size_t place = place_of(id.data);
     pthread_mutex_lock(&summaries->lock);
-    struct conversation_summary summary = *slot_of(summaries, id.data);
+    struct conversation_summary summary = summaries->slots[summaries->slot_numbers[place]];
     pthread_mutex_unlock(&summaries->lock);
     walk_charge(budget, 1);
     if (memcmp(summary.id, id.data, id.size) != 0) {

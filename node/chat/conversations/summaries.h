@@ -37,8 +37,6 @@ struct summaries;
 [[nodiscard]] int summaries_create(struct chat *chat, struct summaries **out);
 void summaries_destroy(struct summaries *summaries); /* accepts NULL */
 
-/* Call it for a batch of ids before summaries_get(), so that their waits for memory overlap. */
-void summaries_prefetch(const struct summaries *summaries, struct bytes id);
 /* Returns the current summary, whose search may not have begun. `id` has PRIVATE_ID_BYTES. */
 [[nodiscard]] int summaries_get(struct summaries *summaries, struct bytes id, size_t *budget,
                                 struct conversation_summary *out);
