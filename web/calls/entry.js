@@ -35,7 +35,7 @@ export function enterCall(parts, channelId, callId) {
   );
 }
 
-/** @param {Parts} parts */
+/** @param {Parts} parts It stays during the call, or the second half of a double tap would hit its neighbour. */
 function addButton(parts) {
   const button = make(
     'button',
@@ -47,13 +47,15 @@ function addButton(parts) {
   watch(
     () => {
       const channelId = place.channelId ?? '';
-      const isOffered = mayCall(parts, channelId) && currentCall.value?.channelId !== channelId;
-      return { isOffered, hasCall: Boolean(parts.channels.open?.callVersion) };
+      const hasCall = Boolean(parts.channels.open?.callVersion);
+      const action = hasCall ? t('Join call') : t('Start call');
+      const label = currentCall.value?.channelId === channelId ? t('In the call') : action;
+      return { isOffered: mayCall(parts, channelId), hasCall, label };
     },
-    ({ isOffered, hasCall }) => {
+    ({ isOffered, hasCall, label }) => {
       button.hidden = !isOffered;
-      button.title = hasCall ? t('Join call') : t('Start call');
-      button.setAttribute('aria-label', button.title);
+      button.title = label;
+      button.setAttribute('aria-label', label);
       button.classList.toggle('has-call', hasCall);
     },
   );

@@ -5,7 +5,7 @@ import { showSystemNotice } from '../channels/system_notice.js';
 import { sleep } from '../client/timing.js';
 import { t } from '../languages/translate.js';
 import { isAttended } from '../lib/attendance.js';
-import { make, part, setText } from '../lib/dom.js';
+import { make, setText } from '../lib/dom.js';
 import { explainWrite } from '../lib/errors.js';
 import { CALL_OPTIONS, button } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
@@ -22,6 +22,7 @@ import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { currentCall } from './current.js';
 import { enterCall, loadEngine } from './entry.js';
+import { showRow } from './ringing_rows.js';
 import { soundUntil } from './ringing_sound.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
@@ -110,7 +111,7 @@ class Ring {
       accept.focus();
     };
     document.addEventListener('keydown', onKey, { signal });
-    part('notice-rows').append(this.#row); // below an earlier call, whose buttons stay where they are
+    showRow(this.#row, signal);
   }
 
   async #announce() {
@@ -136,7 +137,8 @@ class Ring {
 
   #accept() {
     this.#answered();
-    this.#parts.goTo(this.#channelId);
+    // An open dialog may be about the conversation behind it.
+    if (!document.querySelector('dialog:modal')) this.#parts.goTo(this.#channelId);
     enterCall(this.#parts, this.#channelId, this.call.callId);
   }
 
@@ -156,9 +158,8 @@ class Ring {
 
   async stop() {
     if (this.#end.signal.aborted) return;
-    this.#end.abort();
     const hasFocus = this.#row.contains(document.activeElement);
-    this.#row.remove();
+    this.#end.abort();
     if (hasFocus && this.#focusBefore instanceof HTMLElement) this.#focusBefore.focus();
     this.#notice?.close();
     closeNotices(await ownRegistration(), (/** @type {Notification} */ { data }) => data?.place === this.#address);

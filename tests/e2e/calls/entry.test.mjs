@@ -55,6 +55,48 @@ function tests() {
     await shot(called, 'call-accepted');
   });
 
+  test('a second tap on Start call lands on the same button, and a declined call has had no answer', async () => {
+    const { code } = await root.call('CreateInvite', { roles: ['member'] }, RETRY);
+    const bob = await team.register(code, 'bob');
+    const { channelId } = (await bob.call('OpenDirect', { userIds: ['ann'] }, RETRY)).channel;
+    const page = await open(bob, `#${channelId}`, PHONE);
+    await see(page, '#meeting-button:visible');
+    const tapped = await page.locator('#call-button').boundingBox();
+    await press(page, 'Start call');
+    await see(page, '.call-title', 'Ringing…');
+    assert.deepEqual(await page.locator('#call-button').boundingBox(), tapped);
+
+    const { callId } = (await ann.call('GetCall', { channelId }, RETRY)).call;
+    await ann.call('DeclineCall', { channelId, callId }, RETRY);
+    await see(page, '.call-note', 'No answer');
+  });
+
+  test('a ring can be answered above a dialog, which keeps what was typed', async () => {
+    const { code } = await root.call('CreateInvite', { roles: ['member'] }, RETRY);
+    const cy = await team.register(code, 'cy');
+    const { channelId } = (await root.call('OpenDirect', { userIds: ['cy'] }, RETRY)).channel;
+    const page = await open(cy, '', PHONE);
+    const openSwitcher = async () => {
+      await page.keyboard.press('Control+K');
+      await page.fill('#switcher-text', 'half');
+    };
+    await page.locator('#channel-list').waitFor({ state: 'attached' });
+    await root.call('JoinCall', { channelId }, RETRY);
+    await see(page, '.ring');
+    const accept = page.getByRole('button', { name: 'Accept' });
+    await openSwitcher();
+    await accept.click({ trial: true });
+    await shot(page, 'ring-above-dialog');
+    await page.press('#switcher-text', 'Escape');
+    await see(page, '#notice-rows .ring');
+
+    await openSwitcher();
+    await page.keyboard.press('Control+Shift+H');
+    await page.keyboard.press('Enter');
+    await see(page, '.call-title', 'In the call');
+    assert.equal(await page.locator('#switcher-text:focus').inputValue(), 'half');
+  });
+
   test('without logins, the button starts a call and the card joins it', async (t) => {
     const cluster = await Shipped.start({ size: 1 });
     t.after(() => cluster.destroy());
