@@ -193,11 +193,13 @@ export class Participation {
     const dropped = t('You are no longer in the call.');
     if (error.reason !== 'NOT_IN_CALL') return this.leave(sentences(dropped, describe(error)));
     this.#end(dropped);
-    const found = await this.#client.call('GetCall', { channelId: this.channelId }, CALL_OPTIONS).catch(() => null);
-    const isElsewhere = found?.call?.participants.some(({ userId }) => userId === this.userId);
+    const request = { channelId: this.channelId, sequences: [this.call.value?.sequence ?? 0] };
+    const found = (await this.#client.call('ReadCalls', request, CALL_OPTIONS).catch(() => null))?.calls[0];
+    const isElsewhere = found?.participants.some(({ userId }) => userId === this.userId);
     if (this.note.value !== dropped) return; // the user has closed it
     if (isElsewhere) this.tell(t('You have joined this call on another device or in another tab.'));
     else if (wasAway) this.tell(sentences(dropped, t('Your connection was lost for too long.')));
+    else if (found?.isMissed) this.tell(t('No answer'));
     else this.tell(sentences(dropped, t('You were removed, or may no longer post in this conversation.')));
   }
 
