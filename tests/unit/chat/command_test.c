@@ -154,6 +154,7 @@ static struct command example(enum command_kind kind)
     case COMMAND_LEFTOVERS:
     case COMMAND_EXPORT:
     case COMMAND_GLOBAL_HOOK:
+    case COMMAND_END_USER:
     case COMMAND_METADATA:
     case COMMAND_CALL:
         break; /* see private_format_test.c, guard_test.c, files_test.c and hooks_test.c */
