@@ -95,8 +95,8 @@ const struct command_option command_options[] = {
     OPTION(56, "erases_earlier", erases_earlier, 1, 14, .kinds = KIND(SEND_MESSAGE),
            .raises_batch = true),
     OPTION(57, "metadata", metadata.size, METADATA_BYTES_MAX, 14,
-           .kinds = KIND(SEND_MESSAGE) | KIND(CREATE_PRIVATE) | KIND(SCHEDULED) |
-                    KIND(IMPORT_CHANNEL),
+           .kinds =
+               KIND(SEND_MESSAGE) | KIND(CREATE_PRIVATE) | KIND(SCHEDULED) | KIND(IMPORT_CHANNEL),
            .raises_batch = true),
     OPTION(58, "shares_reads", shares_reads, 1, 14,
            .kinds = KIND(CREATE_PRIVATE) | KIND(IMPORT_CHANNEL)),

@@ -290,6 +290,7 @@ test('there is no secret, and no hash but the checksum of a file', () => {
       'scheduledContent',
       'assistantChannel',
       'addedChannels=held',
+      base64(`I have started a call. https://chat.example.com/#${directId}`),
     ]),
   );
 });

@@ -12,6 +12,16 @@ root.resolvePath = (origin, target) => (target.startsWith('google/protobuf') ? j
 root.loadSync([...['messaging', 'cluster', 'accounts', 'hooks', 'push', 'import', 'apps', 'calls'].map((name) => `raftogram/v1/${name}.proto`),
   'phalanx/kv.proto', 'grpc/health/v1/health.proto', 'google/rpc/status.proto', 'google/rpc/error_details.proto']).resolveAll();
 
+// As in JSON, the empty `metadata` of a message, a channel or a user is absent.
+for (const type of ['StoredMessage', 'SendMessageRequest', 'Channel', 'User'].map((name) => root.lookupType(`raftogram.v1.${name}`))) {
+  const { toObject } = type.setup();
+  type.toObject = (...args) => {
+    const object = toObject.apply(type, args);
+    if (Object.keys(object.metadata ?? {}).length === 0) delete object.metadata;
+    return object;
+  };
+}
+
 // As @grpc/proto-loader does, but without the descriptors, which no caller reads and each test file would pay for.
 function stubOf(name) {
   const methods = root.lookupService(name).methodsArray.map((method) => {

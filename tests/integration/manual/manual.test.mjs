@@ -275,7 +275,7 @@ describe('docs/develop/websocket.md', () => {
     assert.deepEqual(
       distinct(captures(table, /^\| `(\w+)` \|/gm)),
       distinct(
-        captures(code, /(?:jsonrpc_open_notification\([^,]+, |create_notice\()([^,)]+)/g).flatMap((argument) =>
+        captures(code, /(?:jsonrpc_open_notification\([^,]+, |create_notice\(|presence_notice_create\()([^,)]+)/g).flatMap((argument) =>
           captures(argument, /"(\w+)"/g),
         ),
       ),

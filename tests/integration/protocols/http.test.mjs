@@ -213,7 +213,7 @@ describe('HTTP', () => {
       const file = await exchange(leader, `/${name}`);
       assert.equal(file.status, 200, name);
       assert.equal(file.headers['content-type'], type);
-      const isBundled = ['raftogram.js', 'service_worker.js', 'signing_on.js', 'signed_on.js'].includes(name);
+      const isBundled = ['raftogram.js', 'embed.js', 'service_worker.js', 'signing_on.js', 'signed_on.js'].includes(name);
       if (!isBundled) assert.equal(file.text, readFileSync(join(ROOT, 'web', name), 'utf8'));
     }
   });
