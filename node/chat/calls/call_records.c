@@ -1,5 +1,6 @@
 /* The records of calls, and the encodings of participants and of the command. */
 #include "chat/calls/call.h"
+#include "chat/calls/call_command.h"
 #include "chat/channels/claims.h"
 #include "chat/command_fields.h"
 #include "chat/messages/message_checks.h"
@@ -263,16 +264,9 @@ static const struct record_field change_fields[] = {
     RECORD_NUMBER(call_change, ends_ringing),
 };
 
-void call_append_command(const struct call_change *change, const struct command_guard *guard,
-                         struct buf *out)
+void call_change_encode(const struct call_change *change, struct buf *out)
 {
-    SCOPED(buf) value = {};
-    record_encode(change_fields, RECORD_COUNT(change_fields), change, &value);
-    command_encode(&(struct command){.kind = COMMAND_CALL,
-                                     .value = buf_bytes(&value),
-                                     .guard = guard != NULL ? *guard : (struct command_guard){}},
-                   out);
-    out->failed |= buf_failed(&value);
+    record_encode(change_fields, RECORD_COUNT(change_fields), change, out);
 }
 
 static bool is_change(const struct call_change *change)

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/hex.h"
-#include "chat/command.h"
+#include "chat/end_users/end_user_command.h"
 #include "chat/record_codec.h"
 
 static_assert(END_USER_ID_BYTES <= ACCOUNT_ID_BYTES_MAX);
@@ -48,12 +48,9 @@ static const struct record_field change_fields[] = {
     RECORD_BYTES(end_user_change, metadata, METADATA_BYTES_MAX),
 };
 
-void end_user_change_append_command(const struct end_user_change *change, struct buf *out)
+void end_user_change_encode(const struct end_user_change *change, struct buf *out)
 {
-    SCOPED(buf) value = {};
-    record_encode(change_fields, RECORD_COUNT(change_fields), change, &value);
-    command_encode(&(struct command){.kind = COMMAND_END_USER, .value = buf_bytes(&value)}, out);
-    out->failed |= buf_failed(&value);
+    record_encode(change_fields, RECORD_COUNT(change_fields), change, out);
 }
 
 int end_user_change_decode(struct bytes data, struct end_user_change *out)

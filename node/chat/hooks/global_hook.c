@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "base/hex.h"
+#include "chat/hooks/global_hook_command.h"
 #include "chat/record_codec.h"
 
 #include <string.h>
@@ -60,15 +61,9 @@ static const struct record_field change_fields[] = {
     RECORD_BYTES(global_hook_change, positions, GLOBAL_POSITIONS_MAX *REPORT_BYTES),
 };
 
-void global_hook_append_command(const struct global_hook_change *change, struct command command,
-                                struct buf *out)
+void global_hook_change_encode(const struct global_hook_change *change, struct buf *out)
 {
-    SCOPED(buf) value = {};
-    record_encode(change_fields, RECORD_COUNT(change_fields), change, &value);
-    command.kind = COMMAND_GLOBAL_HOOK;
-    command.value = buf_bytes(&value);
-    command_encode(&command, out);
-    out->failed |= buf_failed(&value);
+    record_encode(change_fields, RECORD_COUNT(change_fields), change, out);
 }
 
 int global_hook_change_decode(struct bytes data, struct global_hook_change *out,
