@@ -20,6 +20,7 @@ const CONDITIONAL = {
   AppendStream: { clientMessageId: 'i' },
   CreateChannel: { channelId: 'c' },
   CreatePrivateChannel: { requestId: 'r' },
+  JoinCall: { requestId: 'r' },
   OpenHome: { clientMessageId: 'i' },
   PostToHook: { idempotencyKey: 'k' },
   PressButton: { clientMessageId: 'i' },
@@ -86,6 +87,9 @@ test('the server proposes a command again only for these writes', () => {
     'handlers_push.c prepare_change': ['GetPushKey', 'RegisterPush', 'UnregisterPush'],
     'handlers_unread.c mark_read_prepare': ['MarkRead'],
     'handlers_write.c check_fields': ['AppendStream', 'StopStream'],
+    'handlers_write.c decline_prepare': ['DeclineCall'],
+    'handlers_write.c join_prepare': ['JoinCall'],
+    'handlers_write.c leave_prepare': ['LeaveCall'],
     'handlers_write.c start_prepare': ['StartAssistantThread'],
   };
   const repeated = filesBelow('node/')

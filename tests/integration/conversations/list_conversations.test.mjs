@@ -224,7 +224,7 @@ test('filters keep unread conversations, those with all given metadata, and thos
   );
 
   const { conversations } = await list(customer.headers);
-  assert.deepEqual([conversations.map(lineOf), conversations[0].channel.metadata], [['urgent: help'], {}]);
+  assert.deepEqual([conversations.map(lineOf), conversations[0].channel.metadata], [['urgent: help'], undefined]);
   assert.equal(await outcomeOf(list(customer.headers, { metadata: { rank: '1' } })), 'PERMISSION_DENIED FORBIDDEN');
   assert.equal(await outcomeOf(list(customer.headers, { readerId: bob })), 'PERMISSION_DENIED AUTHOR_MISMATCH');
 });

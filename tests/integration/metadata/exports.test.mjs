@@ -44,7 +44,7 @@ test('every export has the metadata, and an import from a backup brings it back'
   const history = await target.history(restored.channelId, company.as.ann);
   assert.deepEqual(
     history.filter(({ kind }) => kind === 'MESSAGE').map(({ metadata }) => metadata),
-    [current, {}, event],
+    [current, undefined, event],
   );
 });
 
