@@ -106,7 +106,7 @@ test('an action that times out is deferred and repeated', async (t) => {
   assert.deepEqual([tab.sent, tab.refused], [[1], []]);
 });
 
-test('every write of the web UI is queued, held, or made in the background', () => {
+test('every write of the web UI is queued, held, made in the background, or part of a call', () => {
   const read = (path) => readFileSync(new URL(`../../../web/${path}`, import.meta.url), 'utf8');
   const reads = /const READS = .*?\]/s.exec(read('client/methods.js'))[0];
   const methods = readdirSync(new URL('../../../web', import.meta.url), { recursive: true })
@@ -117,9 +117,10 @@ test('every write of the web UI is queued, held, or made in the background', () 
   const queued =
     'FollowThread JoinChannel LeaveChannel MarkRead OpenDirect SetChannelSettings SetNotifications SetPinned SetPreference SetStatus SetTopic';
   const background = 'DiscardUpload GetPushKey Logout OpenHome RegisterPush RenewSession SendSignal UnregisterPush';
+  const live = 'DeclineCall JoinCall LeaveCall SendCallSignal SetCallMedia'; // they would be wrong later
   assert.deepEqual(
     new Set(methods.filter((method) => !reads.includes(`'${method}'`) && !LABELS.has(method))),
-    new Set(`${queued} ${background}`.split(' ')),
+    new Set(`${queued} ${background} ${live}`.split(' ')),
   );
 });
 
