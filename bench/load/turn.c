@@ -141,6 +141,9 @@ static bool connect_to(struct turn *turn, const char *address)
     }
     where.sin_port = htons(parts.port);
     turn->fd = socket(AF_INET, (turn->is_stream ? SOCK_STREAM : SOCK_DGRAM) | SOCK_CLOEXEC, 0);
+    if (turn->fd < 0) {
+        return false;
+    }
     const struct timeval patience = {.tv_sec = 5};
     const int one = 1;
     (void)setsockopt(turn->fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));

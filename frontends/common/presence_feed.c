@@ -132,8 +132,9 @@ void presence_feeds_resume(struct list *waiting)
 
 bool presence_feed_is_wanted(const ProtobufCMessage *request)
 {
+    const Raftogram__V1__SubscribeRequest *subscribe = (const void *)request;
     return request->descriptor == &raftogram__v1__subscribe_request__descriptor &&
-           ((const Raftogram__V1__SubscribeRequest *)(const void *)request)->presence;
+           subscribe->presence;
 }
 
 struct presence_feed *presence_feed_create(const ProtobufCMessage *request,

@@ -207,6 +207,7 @@ void notices_stop(struct notices *notices)
     presence_feed_destroy(notices->feed);
     notices->feed = NULL;
     while (!list_is_empty(&notices->chunks)) {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): a destroyed chunk has left the list */
         destroy_chunk(notices, LIST_ENTRY(notices->chunks.next, struct chunk, link));
     }
 }

@@ -137,7 +137,10 @@ int frontend_relay_start(const struct frontend_options *options, struct net_port
     }
     if (!has_own_port) {
         net_port_divert(http, stun_begins_request, relay->port, relay_open_stream);
-    } else if ((rc = net_port_listen(relay->port, &listener, &fault, NULL)) != 0) {
+    } else {
+        rc = net_port_listen(relay->port, &listener, &fault, NULL);
+    }
+    if (rc != 0) {
         listen_explain(&fault, listener.address, "calls", key, error, error_size);
         goto destroy;
     }

@@ -79,7 +79,7 @@ static void set_control(struct msghdr *message, struct envelope *envelope, int l
 {
     message->msg_control = envelope->control;
     message->msg_controllen = CMSG_SPACE(value.size);
-    struct cmsghdr *control = (struct cmsghdr *)(void *)envelope->control;
+    struct cmsghdr *control = message->msg_control;
     control->cmsg_len = CMSG_LEN(value.size);
     control->cmsg_level = level;
     control->cmsg_type = type;

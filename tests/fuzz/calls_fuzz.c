@@ -10,7 +10,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 /* The steps between the first two are the operations. */
-enum step { RAW, DELETE = CALL_SWEEP + 1, STEPS };
+enum step { RAW = 0, DELETE = CALL_SWEEP + 1, STEPS = DELETE + 1 };
 
 static const char people[] = "ann\0bob\0cat";
 static const char *const channels[] = {"room", "pv00000000000000000000000000000001"};

@@ -15,7 +15,7 @@ bool end_user_is_id(struct bytes id)
         return false;
     }
     for (size_t i = strlen(END_USER_ID_PREFIX); i < id.size; i++) {
-        if (memchr(HEX_DIGITS, ((const char *)id.data)[i], strlen(HEX_DIGITS)) == NULL) {
+        if (memchr(HEX_DIGITS, ((const char *)id.data)[i], sizeof(HEX_DIGITS) - 1) == NULL) {
             return false;
         }
     }

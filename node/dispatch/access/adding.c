@@ -85,8 +85,8 @@ bool adding_check(struct work *work, struct bytes channel_id)
 
 static const char *channel_of(const struct work *work)
 {
-    return ((const Raftogram__V1__AddChannelMembersRequest *)(const void *)work->call->request)
-        ->channel_id;
+    const Raftogram__V1__AddChannelMembersRequest *request = (const void *)work->call->request;
+    return request->channel_id;
 }
 
 /* An outsider is refused here too, since they might be a member by the time of apply. */

@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* NOLINTNEXTLINE(bugprone-tagged-union-member-count): `kind` is no tag of the union */
 struct waiting_login {
     struct dispatch *dispatch;
     struct dispatch_login *login;

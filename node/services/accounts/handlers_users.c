@@ -305,6 +305,7 @@ static uint32_t find_filter_rights(const struct work *work)
     }
     const uint32_t rights = AUTH_USERS | AUTH_PRIVATE_CREATE;
     const bool is_allowed =
+        /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the rights are bits */
         work_is_granted(work, rights) ||
         (work->admission_rules != NULL &&
          access_is_app(work->dispatch, work->admission_rules, work->call->caller.principal));

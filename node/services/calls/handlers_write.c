@@ -16,7 +16,7 @@
 
 static bool prepare_change(struct work *work, const struct call_change *change)
 {
-    struct command command = {0};
+    struct command command = {.kind = COMMAND_CALL};
     work_name_sender(work, &command);
     call_append_command(change, &command.guard, &work->command);
     work->expected_rows = ROWS;

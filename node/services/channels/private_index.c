@@ -42,6 +42,7 @@ void private_index_finish(struct private_index *index)
 
 static struct bytes indexed_id(const struct buf *ids, size_t at)
 {
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): a list with entries has data */
     return (struct bytes){ids->data + at * ENTRY_BYTES, PRIVATE_ID_BYTES};
 }
 

@@ -28,6 +28,7 @@ int end_users_add_details(struct work *work, Raftogram__V1__User *const *users, 
         return 0;
     }
     struct chat *chat = work->dispatch->chat;
+    /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the rights are bits */
     const bool sees_all = work_is_granted(work, END_USERS_RIGHTS);
     size_t budget = SHARED_CHANNEL_STEPS_MAX;
     SCOPED(buf) memory = {};

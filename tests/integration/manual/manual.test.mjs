@@ -259,9 +259,8 @@ describe('docs/reference/errors.md', () => {
 });
 
 describe('docs/develop/websocket.md', () => {
-  const code = [...filesBelow(join(ROOT, 'frontends/ws'), /\.[ch]$/), join(ROOT, 'node/presence/notices.c')]
-    .map(read)
-    .join('\n');
+  const notices = ['node/presence/notices.c', 'node/services/presence/presence.c'].map((path) => join(ROOT, path));
+  const code = [...filesBelow(join(ROOT, 'frontends/ws'), /\.[ch]$/), ...notices].map(read).join('\n');
 
   test('lists exactly the close codes that the daemon has', () => {
     assert.deepEqual(
@@ -275,9 +274,10 @@ describe('docs/develop/websocket.md', () => {
     assert.deepEqual(
       distinct(captures(table, /^\| `(\w+)` \|/gm)),
       distinct(
-        captures(code, /(?:jsonrpc_open_notification\([^,]+, |create_notice\(|presence_notice_create\()([^,)]+)/g).flatMap((argument) =>
-          captures(argument, /"(\w+)"/g),
-        ),
+        captures(
+          code,
+          /(?:jsonrpc_open_notification\([^,]+, |create_notice\(|presence_notice_create\()([^,)]+)/g,
+        ).flatMap((argument) => captures(argument, /"(\w+)"/g)),
       ),
     );
   });
