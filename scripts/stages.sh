@@ -107,7 +107,8 @@ stage_integration_asan() {
         cluster/{kill,peer_tls}.test.mjs messages/publish.test.mjs files/{files,previews,shares,tus}.test.mjs \
         accounts/{accounts,secure,sign_on}.test.mjs channels/{private_channels,watch_channels}.test.mjs \
         hooks/hooks_{incoming,outgoing}.test.mjs search/search.test.mjs daemon/tls.test.mjs manual/walk.test.mjs \
-        protocols/{irc,irc_logins,parser_queue,wire,ws_protocol}.test.mjs slack/web_api.test.mjs
+        protocols/{irc,irc_logins,parser_queue,wire,ws_protocol}.test.mjs slack/web_api.test.mjs \
+        calls/{calls,relay}.test.mjs end_users/accounts.test.mjs presence/receipts.test.mjs
 }
 
 # The runner's own tests, then a fixed seed. ./do chaos explores new seeds.
