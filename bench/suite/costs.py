@@ -53,6 +53,15 @@ COSTS = {
         Cost(row, "delivery, p99 ms", f"a delivery beside one member's {flood}, p99", "ms", "without")
         for row, flood in {"searches": "256 searches", "uploads": "20 uploads"}.items()
     ],
+    "end_users": [
+        Cost("inbox", "first page, CPU ms", "the first page of an inbox with 5,000 rooms, CPU time", "ms"),
+        Cost("hook", "lag, p50 ms", "a hook's lag at 2,000 messages a second in 1,000 rooms, p50", "ms"),
+    ],
+    "calls": [
+        *(Cost("packets", f"a packet over {transport}, CPU us", f"a relayed packet over {transport}, CPU time", "us",
+               "with coturn") for transport in ("UDP", "TCP")),
+        Cost("accept", "from Accept to sound in both directions, ms", "from **Accept** to sound, on loopback", "ms"),
+    ],
     "irc": [
         Cost("fan-out", f"{senders}, million deliveries a second",
              f"deliveries to {{members}} members from {senders}", "million a second", "with {peer}")
