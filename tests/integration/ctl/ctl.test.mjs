@@ -180,7 +180,7 @@ describe('wrong usage is exit code 2 and says what is wrong', () => {
 });
 
 describe('help teaches', () => {
-  const verbs = ['status', 'channels', 'channel', 'create', 'send', 'dm', 'schedule', 'remind', 'scheduled', 'history', 'tail', 'search', 'inbox', 'pin', 'file', 'hook', 'app', 'get', 'put', 'del', 'keys', 'transfer-leader', 'member', 'backup', 'verify', 'compact', 'upgrade', 'login', 'logout', 'whoami', 'totp', 'user', 'group', 'invite', 'mail', 'events', 'retention', 'hold', 'organization', 'emoji', 'notifications', 'import', 'export', 'token', 'init', 'completion', 'version', 'help'];
+  const verbs = ['status', 'channels', 'channel', 'create', 'send', 'dm', 'conversations', 'schedule', 'remind', 'scheduled', 'history', 'tail', 'search', 'inbox', 'pin', 'file', 'call', 'hook', 'app', 'get', 'put', 'del', 'keys', 'transfer-leader', 'member', 'backup', 'verify', 'compact', 'upgrade', 'login', 'logout', 'whoami', 'totp', 'user', 'end-user', 'group', 'invite', 'mail', 'events', 'retention', 'hold', 'organization', 'emoji', 'notifications', 'import', 'export', 'token', 'init', 'completion', 'version', 'help'];
   test('the overview names every verb and the exit codes', async () => {
     for (const args of [['-h'], ['--help'], ['help']]) {
       const { text } = await succeed(args);
