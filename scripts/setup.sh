@@ -23,7 +23,6 @@ QUICK_PACKAGES=(python3 ca-certificates tzdata git chromium chromium-headless-sh
 SANITIZER_PACKAGES=(clang-22 libclang-rt-22-dev lld-22 llvm-22)
 # The driver of Debian 13 would also accept the library for GTK 4; see tests/webkit/webkit.mjs.
 WEBKIT_PACKAGES=(webkit2gtk-driver libwebkit2gtk-4.1-0 xvfb)
-WEBRTC_PACKAGES=(coturn python3-aiortc)
 TEST_PACKAGES=(
     "${BUILD_PACKAGES[@]}"
     systemd strace groff-base zsh fish argon2 iproute2 apprise protobuf-compiler-grpc

@@ -136,7 +136,7 @@ setup_steps() {
         case $step in
         lint | lint:*) needs_linters=1 ;;
         keycloak) ;;
-        webrtc) needs_tools=1 packages+=("${WEBRTC_PACKAGES[@]}") ;;
+        webrtc) needs_tools=1 packages+=(coturn python3-aiortc) ;;
         webkit) packages+=("${WEBKIT_PACKAGES[@]}") ;;
         asan | tsan) packages+=("${SANITIZER_PACKAGES[@]}") ;;
         integration_asan) needs_tools=1 packages+=("${SANITIZER_PACKAGES[@]}") ;;

@@ -90,6 +90,8 @@ def clang_tidy(files: list[Path], exempt: set[Path], build: Path, scratch: Path)
         return str([checks, flags.get(file.resolve(), any_flags)])
 
     command: list[str | Path] = ["env", HUGE_PAGES, CLANG_TIDY, "-p", scratch, f"--config-file={config}", *options]
+    # The source that is most similar to a header may be in a module that does not use the generated messages.
+    command.append(f"--extra-arg=-idirafter{build.resolve()}/proto/gen")
     return [Job("clang-tidy", [*command, file], partial(findings, file))
             for file in files if not cache.has_passed(file, settings_of(file))]
 

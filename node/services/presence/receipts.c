@@ -110,8 +110,7 @@ static void drop_marks_before(struct receipts_channel *channel, uint64_t scan)
     struct mark *next;
     HASH_ITER (hh, channel->marks, mark, next) {
         if (mark->scan < scan) {
-            /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): uthash frees its table with the last
-             * entry */
+            /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): uthash frees only an empty table */
             HASH_DEL(channel->marks, mark);
             list_remove(&mark->link);
             free(mark);

@@ -56,7 +56,10 @@ test("older accounts whose ids look like an end user's stay ordinary accounts", 
 test("a token of the provider's issuer never acts as an end user", async () => {
   const { userId } = await addEndUser(team, 'c:4');
   const claims = { iss: provider.url, preferred_username: 'pat' };
-  await assert.rejects(call(bearer(endUserToken(team, 'c:4', claims)), 'WhoAmI', {}), /TOKEN_INVALID.*auth\.oidc\.issuer/);
+  await assert.rejects(
+    call(bearer(endUserToken(team, 'c:4', claims)), 'WhoAmI', {}),
+    /TOKEN_INVALID.*auth\.oidc\.issuer/,
+  );
   const { user } = await call(bearer(team.issuer.token('c:4', ['member'], claims)), 'WhoAmI', {});
   assert.deepEqual([user.userId, Boolean(user.isEndUser)], ['pat', false]);
   assert.equal((await call(bearer(team.issuer.token('c:4', ['member'])), 'WhoAmI', {})).user.userId, userId);
