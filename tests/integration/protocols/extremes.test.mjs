@@ -41,6 +41,8 @@ const VALUES = {
 function requestOf(type) {
   return Object.fromEntries(type.field.filter(({ name }) => name === 'channelId' || pick(true, false)).map((field) => {
     const value = () => VALUES[field.type](field);
+    const entry = () => [VALUES.TYPE_STRING(), VALUES.TYPE_STRING()];
+    if (field.name === 'metadata') return [field.name, Object.fromEntries(Array.from({ length: pick(0, 1, 3) }, entry))];
     return [field.name, field.label === 'LABEL_REPEATED' ? Array.from({ length: pick(0, 1, 3) }, value) : value()];
   }));
 }
