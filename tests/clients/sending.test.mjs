@@ -190,6 +190,7 @@ describe('sending', () => {
     scene.test('a lost response does not bring back a member who was removed meanwhile', async (driver) => {
       const { client, relay } = await muted(driver);
       const channelId = await scene.privateChannel(client.subject);
+      await scene.call('SetChannelOwner', { channelId, userId: client.subject });
       const isMember = async () =>
         (await scene.call('ListChannelMembers', { channelId })).members.some(({ userId }) => userId === 'eve');
       const call = client.start('addMembers', { channel: channelId, users: ['eve'] });
