@@ -10,7 +10,7 @@ DAEMON_PACKAGES=(
     libprotobuf-dev libwebsockets-dev liburing-dev libjansson-dev libyaml-dev libcmocka-dev libxxhash-dev
     libsystemd-dev libev-dev libcap-dev uthash-dev libargon2-dev libssl-dev libcurl4-openssl-dev libutf8proc-dev
     libsqlite3-dev libstemmer-dev libarchive-dev libzstd-dev libpsl-dev libidn2-dev libjpeg-dev libpng-dev libwebp-dev
-    liblcms2-dev libzxcvbn-dev
+    liblcms2-dev libzxcvbn-dev libgumbo-dev
 )
 RUN_PACKAGES=(curl)
 # What scripts/toolchain needs if it downloads anything.

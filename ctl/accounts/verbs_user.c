@@ -422,6 +422,7 @@ static int reset_password(struct cluster *cluster, const struct arguments *argum
 static int set_name(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__SetProfileRequest request = RAFTOGRAM__V1__SET_PROFILE_REQUEST__INIT;
+    request.name_case = RAFTOGRAM__V1__SET_PROFILE_REQUEST__NAME_DISPLAY_NAME;
     request.display_name = arguments->operands[1];
     return change_user(cluster, arguments, "SetProfile", NULL, &request.base);
 }

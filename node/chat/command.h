@@ -73,6 +73,7 @@
 #define COMMAND_EVIDENCE_FORMAT 14  /* of complete holds, and of deletions that leave nothing */
 #define COMMAND_END_USERS_FORMAT 14 /* of end users, metadata, read receipts and global hooks */
 #define COMMAND_CALLS_FORMAT 14
+#define COMMAND_DAILY_FORMAT 14 /* of link previews, durations, repeats, keywords and profiles */
 #define COMMAND_ID_BYTES_MAX STORE_ID_BYTES_MAX
 #define COMMAND_NAME_BYTES_MAX STORE_NAME_BYTES_MAX
 #define COMMAND_PAYLOAD_BYTES_MAX \
@@ -172,6 +173,9 @@ enum command_kind {
     COMMAND_METADATA = 69,         /* value (metadata/) */
     COMMAND_GLOBAL_HOOK = 70,      /* value (hooks/) */
     COMMAND_CALL = 71,             /* value (calls/) */
+    COMMAND_LINK_PREVIEWS = 72,    /* value (link_previews/) */
+    COMMAND_PROFILE = 73,          /* value (profiles/) */
+    COMMAND_KEYWORDS = 74,         /* value (keywords/) */
 };
 
 /* Who a command is from, and when its node last knew that their credential and roles were valid.
@@ -531,8 +535,10 @@ enum command_outcome {
     COMMAND_TOO_MANY_CAMERAS,
     COMMAND_SCREEN_IN_USE,
     COMMAND_TOO_MANY_CALLS,
+    /* A send with a new link preview. */
+    COMMAND_LINK_PREVIEWS_DISABLED,
 };
-#define COMMAND_OUTCOME_LAST COMMAND_TOO_MANY_CALLS
+#define COMMAND_OUTCOME_LAST COMMAND_LINK_PREVIEWS_DISABLED
 
 /* A channel after an UPDATE_CHANNEL or a PURGE_CHANNEL. */
 struct command_channel {

@@ -26,6 +26,7 @@
 #include "services/keyring/keyring.h"
 #include "services/kv/kv.h"
 #include "services/languages/languages.h"
+#include "services/link_previews/link_previews.h"
 #include "services/mail/mail.h"
 #include "services/make_private/make_private.h"
 #include "services/messages/messages.h"
@@ -60,5 +61,6 @@ const struct service *const services[] = {
     &app_features_service, &blocks_service,        &views_service,         &streams_service,
     &assistants_service,   &channel_names_service, &retention_service,     &holds_service,
     &provisioning_service, &activity_service,      &export_service,        &end_users_service,
-    &metadata_service,     &conversations_service, &calls_service,         NULL,
+    &metadata_service,     &conversations_service, &calls_service,         &link_previews_service,
+    NULL,
 };

@@ -17,7 +17,8 @@ static bool set_profile_prepare(struct work *work)
 {
     const Raftogram__V1__SetProfileRequest *request = (const void *)work->call->request;
     struct account_work *task = accounts_begin(work, ACCOUNT_SET_NAME);
-    return task != NULL && accounts_take_display_name(task, request->display_name) &&
+    const char *name = request->display_name != NULL ? request->display_name : "";
+    return task != NULL && accounts_take_display_name(task, name) &&
            accounts_take_caller(task) && accounts_encode(task);
 }
 
