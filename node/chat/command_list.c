@@ -23,6 +23,7 @@ extern const struct command_type hooks_commands[];
 extern const struct command_type import_commands[];
 extern const struct command_type interaction_commands[];
 extern const struct command_type kv_commands[];
+extern const struct command_type link_previews_commands[];
 extern const struct command_type mail_commands[];
 extern const struct command_type make_private_commands[];
 extern const struct command_type messages_commands[];
@@ -44,16 +45,47 @@ extern const struct command_type views_commands[];
 
 /* Messages come first, so that a send is found at once. */
 static const struct command_type *const features[] = {
-    messages_commands,     channels_commands,      attention_commands,     accounts_commands,
-    files_commands,        hooks_commands,         people_commands,        push_commands,
-    import_commands,       trash_commands,         make_private_commands,  kv_commands,
-    cluster_commands,      policy_commands,        renewal_commands,       scheduled_commands,
-    emoji_commands,        channel_names_commands, mail_commands,          groups_commands,
-    organization_commands, notifications_commands, second_factor_commands, apps_commands,
-    slack_commands,        ticket_commands,        interaction_commands,   app_features_commands,
-    views_commands,        streams_commands,       assistants_commands,    retention_commands,
-    holds_commands,        provisioning_commands,  activity_commands,      export_commands,
-    end_users_commands,    metadata_commands,      calls_commands,         NULL,
+    messages_commands,
+    channels_commands,
+    attention_commands,
+    accounts_commands,
+    files_commands,
+    hooks_commands,
+    people_commands,
+    push_commands,
+    import_commands,
+    trash_commands,
+    make_private_commands,
+    kv_commands,
+    cluster_commands,
+    policy_commands,
+    renewal_commands,
+    scheduled_commands,
+    emoji_commands,
+    channel_names_commands,
+    mail_commands,
+    groups_commands,
+    organization_commands,
+    notifications_commands,
+    second_factor_commands,
+    apps_commands,
+    slack_commands,
+    ticket_commands,
+    interaction_commands,
+    app_features_commands,
+    views_commands,
+    streams_commands,
+    assistants_commands,
+    retention_commands,
+    holds_commands,
+    provisioning_commands,
+    activity_commands,
+    export_commands,
+    end_users_commands,
+    metadata_commands,
+    calls_commands,
+    link_previews_commands,
+    NULL,
 };
 
 const struct command_type *command_type_find(unsigned number)

@@ -124,6 +124,7 @@ static struct command example(enum command_kind kind)
     case COMMAND_CHANNEL_NAME:
     case COMMAND_ORGANIZATION:
     case COMMAND_LINKS:
+    case COMMAND_LINK_PREVIEWS:
     case COMMAND_RETENTION:
     case COMMAND_HOLD:
     case COMMAND_EMOJI:
