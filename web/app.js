@@ -6,6 +6,7 @@ import { Status, connect } from './raftogram.js';
 import { AccountControls } from './accounts/account_controls.js';
 import { AdminControls } from './admin/admin_controls.js';
 import { Apps } from './apps/apps.js';
+import { takeHits } from './keywords/keywords.js';
 import { Attention } from './attention/attention.js';
 import { forgetHiddenFiles, startAttachments } from './files/attachments.js';
 import { enterCall, startCalls } from './calls/entry.js';
@@ -172,7 +173,10 @@ const channels = new Channels({
   onLost: forget,
   onGone: withdraw,
   onMoved: moved,
-  onWatched: (changes) => apps.watched(changes),
+  onWatched: (changes) => {
+    apps.watched(changes);
+    takeHits(client, changes);
+  },
 });
 const apps = new Apps({ client, channels, timeline });
 const conversations = new Conversations({ client, login, channels, goTo });
@@ -389,21 +393,22 @@ async function addressMessage(entry, text) {
 function placeOfEntry({ channelId, inThread, targetSequence }) { return { channelId, thread: inThread ? targetSequence : 0 }; }
 
 // Returns whether the edit was accepted.
-function edit({ text, targetSequence, original, replaces, keepsEarlier }) {
+function edit({ original, ...edited }) {
+  const { text } = edited;
   if (attention.holdsBack(text, () => composer.submit(), original)) return false;
-  change({ kind: 'EDIT', text, targetSequence, replaces, keepsEarlier });
+  change({ ...edited, kind: 'EDIT' });
   attention.warn(text, true);
   return true;
 }
 
 // Sends an edit, a deletion or a reaction.
-function change({ kind, text, targetSequence, replaces, keepsEarlier }) {
+function change(message) {
   if (!person.name) {
-    person.ask(() => change({ kind, text, targetSequence, replaces, keepsEarlier }));
+    person.ask(() => change(message));
     return;
   }
   byId('change-error').hidden = true;
-  outbox.add({ channelId: timeline.channelId, authorId: person.name, kind, text, targetSequence, replaces, keepsEarlier });
+  outbox.add({ ...message, channelId: timeline.channelId, authorId: person.name });
 }
 
 // Reports it above the messages, because the user may be far from the outbox.

@@ -5,7 +5,7 @@
 const CACHE = 'raftogram';
 const PATIENCE_MS = 3000; // for the node, if the file is kept
 const ROOT = new URL('./', self.location.href).href;
-const FOLDERS = 'accounts|admin|admin_events|apps|assistants|attention|backups|blocks|calls|channels|client|cluster|compose|drafts|embed|emoji|end_users|export|files|forward|groups|guests|holds|languages|lib|mail|make_private|markup|messages|notifications|offline|organization|people|policy|polls|provisioning|push|renewal|retention|scheduled|search|second_factor|share|shell|store|streams|trash|unread|vendor|views|writing';
+const FOLDERS = 'accounts|admin|admin_events|apps|assistants|attention|backups|blocks|calls|channels|client|cluster|compose|drafts|embed|emoji|end_users|export|files|forward|groups|guests|holds|keywords|languages|lib|link_previews|mail|make_private|markup|messages|notifications|offline|organization|people|policy|polls|profiles|provisioning|push|renewal|retention|scheduled|search|second_factor|share|shell|store|streams|trash|unread|vendor|views|voice|writing';
 const FILE = new RegExp(String.raw`^((${FOLDERS}|static-\w+)/[\w./-]+\.(js|css|json|svg)|[\w-]+\.(js|css|svg|webmanifest))?$`); // below ROOT
 const NAMED_FILE = /['"](\.\.?\/[\w./-]+\.(?:js|css|json))['"]/g; // in a script
 const START_FILE = /static-\w+\/[\w.-]+/g; // in the document

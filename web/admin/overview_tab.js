@@ -12,6 +12,7 @@ import {
   checkServers,
   checkUpgrade,
 } from './overview_checks.js';
+import { offerPreviews } from '../link_previews/preview_setting.js';
 import { mail } from '../mail/mail.js';
 import { checkLeavers } from './overview_leavers.js';
 import { pauseText } from '../retention/pause_text.js';
@@ -107,6 +108,11 @@ export function overviewTab({ client, allows, health }) {
     whenConnected(null, () => client.call('GetRetentionPolicy', {}, CALL_OPTIONS))
       .then(pauseText, () => '')
       .then((text) => text && checks.add('retention', t('Retention'), 'retention')({ state: 'paused', texts: [text] }));
+    whenConnected(null, () => client.call('GetOrganization', {}, CALL_OPTIONS)).then(
+      ({ hasLinkPreviews }) =>
+        hasLinkPreviews ?? offerPreviews(client, checks.add('link-previews', t('Link previews'), 'organization')),
+      () => {}, // the next visit offers them
+    );
     if (mail.isOn)
       whenConnected(null, () => client.call('GetMailStatus', {}, CALL_OPTIONS))
         .then((status) => checkMail(status, Date.now()), failure)

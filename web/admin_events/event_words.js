@@ -51,6 +51,7 @@ const SENTENCES = {
   Logout: ['person', (names) => tParts('{actor} revoked an API token of {name}', names)],
   DeleteUserFiles: ['person', (names) => tParts('{actor} deleted files of {name}', names)],
   SetLinks: ['self', (names) => tParts('{actor} changed the links for calls and tickets', names)],
+  SetLinkPreviews: ['self', (names) => tParts('{actor} turned link previews on or off', names)],
   SetRetentionPolicy: ['self', (names) => tParts('{actor} set the retention policy', names)],
   SetHold: ['hold', (names) => tParts('{actor} created or changed the hold {hold}', names)],
   ReleaseHold: ['hold', (names) => tParts('{actor} released the hold {hold}', names)],

@@ -7,6 +7,9 @@ import { directory } from '../people/directory.js';
 import { byId, make, setText } from '../lib/dom.js';
 import { Drafts, EDITS_MAX } from './drafts.js';
 import { byteCount } from '../lib/format.js';
+import { onDemand } from '../lib/on_demand.js';
+import { asStored, previewsIn } from '../link_previews/carried.js';
+import { leadsHere } from '../messages/message_links.js';
 import { meetingText } from '../organization/calls.js';
 import { alertAbout } from './send_alerts.js';
 import { directTypingTo } from '../lib/typing_focus.js';
@@ -28,7 +31,9 @@ import { commaList, t, tn, tParts } from '../languages/translate.js';
 
 const BYTES_MAX = 65536; // until a node has reported its limit
 const CALL_PAUSE_MS = 3000; // within which another click would only split the people between two rooms
+const PASTED_MIN = 10; // UTF-16 units; a phone's keyboard pastes as if it typed
 const isTouch = window.matchMedia('(pointer: coarse)');
+const withPreviewTray = onDemand(() => import('../link_previews/preview_tray.js'), { sheet: new URL('../link_previews/preview_tray.css', import.meta.url), isOptional: true });
 
 export class Composer {
   #client;
@@ -36,8 +41,8 @@ export class Composer {
   #commands;
   #files;
   #maySend; // (text, again) => whether nothing needs to be asked first
-  #onSend; // ({channelId, text, targetSequence, files}) => whether it was accepted
-  #onEdit; // ({channelId, text, targetSequence, original, replaces, keepsEarlier}) => whether it was accepted
+  #onSend; // ({channelId, text, targetSequence, files, linkPreviews}) => whether it was accepted
+  #onEdit; // ({channelId, text, targetSequence, original, replaces, keepsEarlier, linkPreviews}) => whether it was accepted
   #onDraft;
   #timeline;
   #form = byId('composer');
@@ -51,6 +56,7 @@ export class Composer {
   #status;
   #uploads;
   #tools;
+  #previewTray = null;
   #channelId = null;
   #drafts = null; // of the open channel
   #thread = null; // what enterThread() was given
@@ -77,15 +83,17 @@ export class Composer {
     this.#form.before(this.#standIn, this.#box);
     this.#box.append(...this.#status.elements, this.#audience, this.#refusal, this.#form);
     this.#field.before(this.#uploads.element);
-    this.#tools = new ComposeTools(this.#field, this.#uploads.button, () => this.#postMeeting());
+    this.#tools = new ComposeTools(this.#field, this.#uploads, () => this.#postMeeting());
     this.#field.after(this.#tools.element);
-    this.#field.addEventListener('input', () => {
+    this.#field.addEventListener('input', ({ inputType }) => {
       if (!this.#drafts) return;
+      const isPasted = inputType === 'insertFromPaste' || this.#field.value.length >= this.#drafts.text.length + PASTED_MIN;
       if (this.#drafts.text === '' && !this.#drafts.edit) forgetTakenBack(memory, this.place); // the same words, typed anew, are a new message
       const key = `${this.#channelId} ${this.place.thread}`;
       if (!this.#drafts.edit && !this.#origins.has(key)) this.#origins.set(key, this.#drafts.text);
       this.#drafts.text = this.#field.value;
       this.#status.withdrawQuestion();
+      this.#showPreviews(isPasted ? 'pasted' : 'typed');
       this.#changed();
       this.#onDraft();
       if (commands.isMessage(this.#field.value) && !this.#drafts.edit) onType();
@@ -176,9 +184,9 @@ export class Composer {
     return this.attach(place, files);
   }
 
-  // `message`: {sequence, text, hasFiles, version}. Returns whether the edit has begun.
+  // `message`: {sequence, text, hasFiles, version, linkPreviews}. Returns whether the edit has begun.
   edit(message) {
-    const hasBegun = this.#drafts.beginEdit({ stored: message.text, ...message, text: toTyped(message.text) });
+    const hasBegun = this.#drafts.beginEdit({ stored: message.text, ...message, text: toTyped(message.text), linkPreviews: asStored(message.linkPreviews ?? []) });
     this.#render();
     if (!hasBegun) this.#status.notify(tn('Finish or discard your {count} unfinished edit first.', 'Finish or discard one of your {count} unfinished edits first.', EDITS_MAX));
     return hasBegun;
@@ -225,7 +233,7 @@ export class Composer {
     const { kind, text, targetSequence, reason, uploads, sendUnixMs, isInDoubt, files = [] } = entry;
     const hasTarget = targetSequence > 0 && !['TARGET_NOT_FOUND', 'CLUSTER_CHANGED'].includes(reason);
     const isEdit = kind === 'EDIT' && hasTarget && !this.#drafts.has(targetSequence);
-    if (isEdit && this.#drafts.beginEdit({ sequence: targetSequence, text: '', stored: text, version: this.#present(targetSequence).version ?? entry.replaces })) {
+    if (isEdit && this.#drafts.beginEdit({ sequence: targetSequence, text: '', stored: text, version: this.#present(targetSequence).version ?? entry.replaces, linkPreviews: this.#present(targetSequence).linkPreviews })) {
       this.#drafts.edit.seen = this.#present(targetSequence).text;
       this.#drafts.text = toTyped(text);
       this.#render();
@@ -286,7 +294,7 @@ export class Composer {
     this.#changed();
   }
 
-  // askTime(suggestedMs) resolves to when it is to be sent, or to false.
+  // askTime(suggestedMs, hasFiles) resolves to when it is to be sent, as {unixMs, repeat}, or to false.
   submit(askTime) {
     this.#tools.finish();
     if (this.#button.disabled || !this.#drafts) return;
@@ -371,8 +379,11 @@ export class Composer {
       return;
     }
     // Only the earlier text shows that the votes still hold, and the new one has all of it.
-    const keepsEarlier = wasPoll && text.startsWith(`${this.#present(sequence).text}\n`);
-    if (written !== original.trimEnd() && (this.#asksIfOvertaken(edit, text) || !this.#onEdit({ channelId: this.#channelId, text, targetSequence: sequence, original, keepsEarlier, replaces: this.#present(sequence).version ?? edit.version }))) return;
+    const keepsEarlier = wasPoll && `${text}\n`.startsWith(`${this.#present(sequence).text}\n`);
+    const kept = edit.linkPreviews ?? [];
+    const linkPreviews = this.#previewTray?.previews ?? kept;
+    const isChanged = written !== original.trimEnd() || JSON.stringify(linkPreviews) !== JSON.stringify(kept);
+    if (isChanged && (this.#asksIfOvertaken(edit, text) || !this.#onEdit({ channelId: this.#channelId, text, targetSequence: sequence, original, keepsEarlier, linkPreviews, replaces: this.#present(sequence).version ?? edit.version }))) return;
     this.#drafts.dropEdit(sequence);
     this.#memory.announceSent({ owner: tab.name, ...this.place, text: edit.text, edit });
     this.#render();
@@ -381,7 +392,8 @@ export class Composer {
   // How a message reads now, with the edits that are on their way. The text is undefined while it loads.
   #present(sequence) {
     const { view, isGone } = this.#timeline.quoteOf(sequence);
-    return { isGone: isGone || view?.isDeleted, isRewritten: view?.message.isRewritten, version: view?.version, text: view && (withPending(view, this.#channelId, { withNewest: true }).message.text ?? '') };
+    const message = view && withPending(view, this.#channelId, { withNewest: true }).message;
+    return { isGone: isGone || view?.isDeleted, isRewritten: message?.isRewritten, version: view?.version, text: message && (message.text ?? ''), linkPreviews: message && asStored(previewsIn(message)) };
   }
 
   #asksIfOvertaken(edit, text) {
@@ -407,19 +419,19 @@ export class Composer {
   async #postLater(place, draft, text, askTime) {
     if (!this.#uploads.check()) return;
     this.#entered.add(place);
-    const sendUnixMs = await askTime(this.#sendUnixMs).finally(() => this.#entered.delete(place));
-    if (!sendUnixMs) return;
-    if (this.#isAt(place) && this.#drafts.text === draft) this.#post(place, draft, text, sendUnixMs);
+    const when = await askTime(this.#sendUnixMs, this.#files.at(place).length > 0).finally(() => this.#entered.delete(place));
+    if (!when) return;
+    if (this.#isAt(place) && this.#drafts.text === draft) this.#post(place, draft, text, when);
     else this.tell(place, t('Your message was not scheduled, because its text or conversation changed in the meantime.'));
   }
 
-  #post(place, draft, text, sendUnixMs) {
-    if (!this.#isAt(place) || this.#drafts.text !== draft || !this.#maySend(text, () => this.#post(place, draft, text, sendUnixMs))) return;
+  #post(place, draft, text, when) {
+    if (!this.#isAt(place) || this.#drafts.text !== draft || !this.#maySend(text, () => this.#post(place, draft, text, when))) return;
     const message = { channelId: place.channelId, text, ...(place.thread && this.#thread.placing()), targetSequence: this.#targetSequence };
     this.#status.notify('');
     this.#field.focus();
     if (!this.#uploads.check()) return;
-    if (!this.#onSend({ ...message, thread: place.thread, sendUnixMs, files: this.#files.at(place) })) {
+    if (!this.#onSend({ ...message, thread: place.thread, sendUnixMs: when?.unixMs, repeat: when?.repeat, files: this.#files.at(place), linkPreviews: this.#previewTray?.previews })) {
       this.tell(place, t('Your message was not sent: too many others are waiting.'));
       return;
     }
@@ -489,6 +501,7 @@ export class Composer {
     this.#field.dispatchEvent(new Event('replace')); // for the suggestions
     this.#form.classList.toggle('is-editing', Boolean(this.#drafts?.edit));
     this.#uploads.show(this.place);
+    this.#showPreviews('replaced');
     this.#standIn.dataset.draft = this.place.thread ? this.#drafts.previewOf(0) : '';
     this.#status.withdrawQuestion();
     this.refresh();
@@ -496,6 +509,20 @@ export class Composer {
     this.#changed();
     this.#onDraft();
     if (takesFocus) this.#field.focus();
+  }
+
+  // A command such as /dm sends its text elsewhere, so it gets none.
+  #showPreviews(change) {
+    const field = this.#field;
+    if (!this.#previewTray && !field.value.includes('://')) return;
+    const draft = () => {
+      const edit = this.#drafts?.edit;
+      return { ...this.place, edit, text: edit || this.#commands.isMessage(field.value) ? this.#message().text : '' };
+    };
+    withPreviewTray(({ PreviewTray }) => {
+      this.#previewTray ??= new PreviewTray({ client: this.#client, field, draft, isOwn: leadsHere });
+      this.#previewTray.update(change);
+    });
   }
 
   #label() {

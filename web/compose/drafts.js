@@ -1,8 +1,9 @@
 // What the user has begun to write in one channel: the draft and the message that it replies to, edits, and a draft
 // for each thread. Every change is stored at once, so it survives another channel and a reload.
 
+/** @typedef {import('../raftogram.js').LinkPreview} LinkPreview */
 /** @typedef {{sequence: number, authorId: string}} Target */
-/** @typedef {{sequence: number, text: string, original: string, hasFiles: boolean, stored?: string, seen?: string, version?: number, asText?: string}} Edit `stored` if that is not `original`; `seen`: a newer text that it may replace; `version`: the one that it was made for; `asText`: the text that may end a poll */
+/** @typedef {{sequence: number, text: string, original: string, hasFiles: boolean, stored?: string, seen?: string, version?: number, asText?: string, linkPreviews?: LinkPreview[]}} Edit `stored` if that is not `original`; `seen`: a newer text that it may replace; `version`: the one that it was made for; `asText`: the text that may end a poll */
 /**
  * @typedef {object} Work
  * @property {string} clusterId in which the sequences are valid
@@ -196,9 +197,9 @@ export class Drafts {
 
   /**
    * Begins an edit, or resumes the unfinished one of that message. Returns false if too many are unfinished.
-   * @param {{sequence: number, text: string, hasFiles?: boolean, stored?: string, version?: number}} message
+   * @param {{sequence: number, text: string, hasFiles?: boolean, stored?: string, version?: number, linkPreviews?: LinkPreview[]}} message
    */
-  beginEdit({ sequence, text, hasFiles = false, stored = text, version }) {
+  beginEdit({ sequence, text, hasFiles = false, stored = text, version, linkPreviews = [] }) {
     this.pauseEdit();
     const { edits } = this.#work;
     if (!this.has(sequence)) {
@@ -210,6 +211,7 @@ export class Drafts {
         hasFiles,
         ...(stored !== text && { stored }),
         ...(version && { version }),
+        ...(linkPreviews.length > 0 && { linkPreviews }),
       });
     }
     this.#work.editing = sequence;

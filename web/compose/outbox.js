@@ -11,6 +11,7 @@
 import { Status, isPassing, newClientMessageId } from '../raftogram.js';
 import { explainFileError } from '../files/file_words.js';
 import { explain, explainRefusal } from '../lib/errors.js';
+import { sendWithPreviews } from '../link_previews/carried.js';
 import { movedTo } from '../make_private/moves.js';
 import { Drafts } from './drafts.js';
 import { OutboxStore } from './outbox_store.js';
@@ -183,7 +184,7 @@ export class Outbox {
 
   // Adds a message with `files`, the Uploads of its draft, which is that of `thread`. Returns false if the outbox is full.
   // The same reaction as one that still waits takes that one back.
-  add({ channelId, thread, authorId, kind, text, targetSequence = 0, files = [], inThread, alsoInChannel, sendUnixMs, replaces, keepsEarlier }) {
+  add({ channelId, thread, authorId, kind, text, targetSequence = 0, files = [], inThread, alsoInChannel, sendUnixMs, repeat, replaces, keepsEarlier, linkPreviews }) {
     if (this.isFull) return false;
     const same = kind === 'REACTION' && this.entriesIn(channelId).findLast((other) => other.kind === kind && other.state === 'sending' &&
       other.authorId === authorId && other.targetSequence === targetSequence && other.text === text);
@@ -205,10 +206,12 @@ export class Outbox {
       undoes: same && !same.undoes ? same.clientMessageId : undefined,
       replaces, // the version of the message that an edit was made for
       keepsEarlier,
+      linkPreviews,
       targetSequence, // of the message that it is about; 0: none
       inThread,
       alsoInChannel,
       sendUnixMs,
+      repeat,
       state: 'sending',
       note: '',
     });
@@ -576,14 +579,15 @@ export class Outbox {
       this.#noteAttempt(entry);
       if (entry.uploads) await Promise.all(uploads.map((upload) => upload.cacheImage()));
       const content = !kind || kind === 'EDIT' ? await this.#address(entry, message.text) : {};
+      const whole = { ...message, ...content, linkPreviews: entry.linkPreviews };
       if (sendUnixMs) {
-        await this.#client.call('ScheduleMessage', { message: { ...message, ...content }, sendUnixMs }, { ...UNHELD, signal });
+        await sendWithPreviews(whole, (sent) => this.#client.call('ScheduleMessage', { message: sent, sendUnixMs, repeat: entry.repeat }, { ...UNHELD, signal }));
         this.#drop(entry);
         this.#onScheduled();
         this.#onChange();
         return true;
       }
-      const { sequence } = await this.#submit({ ...message, ...content }, signal, entry.keepsEarlier);
+      const { sequence } = await sendWithPreviews(whole, (sent) => this.#submit(sent, signal, entry.keepsEarlier));
       entry.controller = null;
       if (undoes) this.#takeBack(entry, Number(sequence));
       else this.#stored(entry, Number(sequence));

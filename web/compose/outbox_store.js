@@ -10,7 +10,7 @@ const ROWS = 'outbox';
 const NEWS = `${STORAGE_NAME}.outbox`; // the BroadcastChannel
 const TEXTS = ['clientMessageId', 'channelId', 'authorId', 'text', 'clusterId', 'state', 'note'];
 const NUMBERS = ['order', 'createdMs', 'targetSequence'];
-const OPTIONAL = ['subject', 'kind', 'files', 'reason', 'inThread', 'alsoInChannel', 'sendUnixMs', 'uploads', 'followsFiles', 'undoes', 'replaces', 'keepsEarlier']; // not in rows of earlier versions
+const OPTIONAL = ['subject', 'kind', 'files', 'reason', 'inThread', 'alsoInChannel', 'sendUnixMs', 'repeat', 'uploads', 'followsFiles', 'undoes', 'replaces', 'keepsEarlier', 'linkPreviews']; // not in rows of earlier versions
 const PIECE_BYTES = 4 * 1024 * 1024; // of a file in one transaction, which a message may have to wait for
 
 // Arrays sort after strings: messages, then files, then pieces.

@@ -40,7 +40,11 @@ export class Collector {
     /** @type {object} */
     let cursor = { fromTimeUnixMs: String(Math.max(1, sinceMs)) };
     for (;;) {
-      const { messages, hasMore } = await this.#call('ReadHistory', { ...cursor, limit: PAGE });
+      const { messages, hasMore } = await this.#call('ReadHistory', {
+        ...cursor,
+        limit: PAGE,
+        withoutPreviewImages: true,
+      });
       const within = messages.filter(({ timestampUnixMs }) => Number(timestampUnixMs) < beforeMs);
       await this.#take(within);
       if (!hasMore || within.length < messages.length) return this.#sorted;

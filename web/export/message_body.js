@@ -3,6 +3,8 @@ import { attachmentElement, blockElement, drawnLayout } from '../blocks/blocks.j
 import { lineOf, linkNodes } from '../blocks/inline.js';
 import { objectsOf } from '../blocks/json.js';
 import { make } from '../lib/dom.js';
+import { targetOf } from '../markup/links.js';
+import { labelledLink } from '../markup/markdown.js';
 import { withTickets } from '../markup/tickets.js';
 import { aliasElement } from '../messages/alias.js';
 import { contentIn } from '../messages/content.js';
@@ -20,6 +22,14 @@ const textElement = (text, { mentioned }) => withTickets(make('div', {}, ...text
 
 /** @type {(label: string, url?: unknown) => HTMLElement} */
 const controlElement = (label, url) => make('span', {}, '[', ...(url ? linkNodes(url, label) : [label]), '] ');
+
+/** @param {import('../raftogram.js').LinkPreview} preview */
+function previewElement({ url, title, description = '' }) {
+  const target = targetOf(url);
+  if (!target) return '';
+  const link = labelledLink({ href: target.href, host: target.host, isMisleading: false }, [title || target.host]);
+  return make('blockquote', {}, link, `\n${description}`);
+}
 
 /** @type {import('../blocks/blocks.js').Context['control']} Its label, or else what it holds or offers. */
 function control(_, spec) {
@@ -52,7 +62,7 @@ function layoutElement({ blocks, attachments }, urlOf) {
  */
 export function bodyOf(entry, { nameOf, urlOf }) {
   const { message } = entry;
-  const { text, note, poll, buttons } = contentIn(message);
+  const { text, note, poll, buttons, linkPreviews } = contentIn(message);
   const layout = drawnLayout(message.layout);
   const element = make('div', {}, aliasElement(message));
   let { reactions } = entry;
@@ -76,6 +86,9 @@ export function bodyOf(entry, { nameOf, urlOf }) {
   } else if (!entry.isDeleted) {
     element.append(note || textElement(text, message));
   }
-  element.append(make('div', {}, ...buttons.map(({ label }) => controlElement(label))));
+  element.append(
+    ...linkPreviews.map(previewElement),
+    make('div', {}, ...buttons.map(({ label }) => controlElement(label))),
+  );
   return { element, reactions };
 }

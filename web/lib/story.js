@@ -9,7 +9,7 @@ const UNSHOWN_MAX = 2 * 1024 * 1024; // of all that is about messages that are n
 const REPLIES_MAX = 1000; // counted for one message
 const REPLIERS_MAX = 3; // named beside that count
 
-const sizeOf = ({ text, payload, layout = '' }) => OVERHEAD + (text ?? payload ?? '').length + layout.length;
+const sizeOf = ({ text, payload, layout = '', linkPreviews = '' }) => OVERHEAD + (text ?? payload ?? '').length + layout.length + JSON.stringify(linkPreviews).length;
 const totalOf = (messages) => [...messages.values()].reduce((sum, message) => sum + sizeOf(message), 0);
 
 const hasSameContent = (a, b) => a.text === b.text && (a.payload ?? '') === (b.payload ?? '') && a.layout === b.layout;
@@ -159,8 +159,8 @@ export class Story {
     const last = edits.at(-1);
     const rewrite = message.isRewritten ? edits.findLast((edit) => hasSameContent(edit, message)) : undefined;
     const versions = rewrite ? edits.slice(edits.indexOf(rewrite)) : edits[0]?.isStreamEnd ? edits : [message, ...edits];
-    const changes = isDeleted ? { text: '', payload: undefined, files: [], buttons: [], layout: undefined }
-      : last && { text: last.text, payload: last.payload, mentioned: last.mentioned, buttons: last.buttons, layout: last.layout };
+    const changes = isDeleted ? { text: '', payload: undefined, files: [], buttons: [], layout: undefined, linkPreviews: undefined }
+      : last && { text: last.text, payload: last.payload, mentioned: last.mentioned, buttons: last.buttons, layout: last.layout, linkPreviews: last.linkPreviews };
     return {
       message: changes ? { ...message, ...changes, ...message.isStreaming && { isStreaming: false } } : message,
       versions: versions.length > 1 ? versions : [],

@@ -78,7 +78,7 @@ function trimmed(run, open) {
 const withScheme = (address) => address.replace(/^(?=www\.)/i, 'https://');
 
 // A name before an @ can disguise an address, and so can punctuation in its host.
-function targetOf(address) {
+export function targetOf(address) {
   try {
     const url = new URL(withScheme(address));
     const isPlain = ['http:', 'https:'].includes(url.protocol) && HOST.test(url.hostname) && url.username === '' && url.password === '';

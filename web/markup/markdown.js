@@ -16,6 +16,8 @@ const NEIGHBORS_MAX = 80; // UTF-16 units from a link to the host that is shown 
 const GAP_MAX = 24; // of them, between two links
 // Words with single spaces: nothing that is invisible, wide, or like the dot of a host.
 const PLAIN = /^(?: ?[\w\p{sc=Latn}\p{sc=Cyrl}\p{sc=Han}ぁ-ゖァ-ヺー、,:;#/()'&|+-]| ·(?= ))* ?$/u;
+// The whole host and the start of the path, what is left out, and the end.
+const LONG_ADDRESS = /^(.*?[^:/][/?#].{10})(.{20,})(.{10})$/u;
 const HEADING_LEVEL_MIN = 3; // below those of the page
 
 // These would show the text after them backwards. Code keeps them, for copying; its direction is isolated.
@@ -30,6 +32,13 @@ export const linkTo = ({ href, needsGap }, ...children) =>
     { href, target: '_blank', rel: 'noopener noreferrer', ...(needsGap && { class: 'link-apart' }) },
     ...children,
   );
+
+/** @param {{href: string, shown: string}} link The style sheet hides the middle of a long one, so a selection still has it. */
+function bareLink(link) {
+  const [, start, middle, end] = LONG_ADDRESS.exec(link.shown) ?? [];
+  if (!middle) return linkTo(link, link.shown);
+  return linkTo(link, start, make('span', { class: 'link-middle', title: link.shown }, middle), end);
+}
 
 /** @param {string} href */
 const isOfThisPage = (href) => href.split(/[?#]/, 1)[0] === globalThis.location?.href.split(/[?#]/, 1)[0];
@@ -169,7 +178,7 @@ class Drawing {
       case 'reference':
         return this.#refer(meta);
       case 'address':
-        return linkTo(meta, meta.shown);
+        return bareLink(meta);
       case 'labelled':
         return labelledLink(meta, this.inline(meta.label, { isLabel: true }));
       default:

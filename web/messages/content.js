@@ -3,6 +3,7 @@ import { payloadBytes } from '../raftogram.js';
 import { t } from '../languages/translate.js';
 import { byteCount } from '../lib/format.js';
 import { isReminder } from '../lib/story.js';
+import { previewsIn } from '../link_previews/carried.js';
 import { pollIn } from '../polls/polls.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
@@ -12,6 +13,7 @@ import { pollIn } from '../polls/polls.js';
  * @property {string} note says why there is nothing to read, in place of the text
  * @property {import('../polls/polls.js').Poll | null} poll
  * @property {NonNullable<StoredMessage['buttons']>} buttons without those that are drawn among the blocks
+ * @property {import('../raftogram.js').LinkPreview[]} linkPreviews
  */
 
 export const TEXT_MAX = 4000; // UTF-16 units shown of a long message until it is expanded
@@ -71,6 +73,7 @@ export function contentIn(message) {
     note: text ? '' : noteOf(message),
     poll: !isRich && text.length <= TEXT_MAX ? pollIn(text) : null,
     buttons: isRich && message.layout?.includes('"type":"button"') ? [] : (message.buttons ?? []),
+    linkPreviews: previewsIn(message),
   };
 }
 

@@ -253,7 +253,7 @@ export class History {
    * @returns {Promise<Page & {scannedSequence?: string}>}
    */
   #read(cursor) {
-    return this.#call('ReadHistory', { encoding: 'text', ...cursor });
+    return this.#call('ReadHistory', { encoding: 'text', withoutPreviewImages: true, ...cursor });
   }
 
   /**

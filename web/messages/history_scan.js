@@ -34,13 +34,15 @@ export async function scanHistory(client, channelId, after, last) {
   const changed = new Set();
   const currentOf = (/** @type {Message} */ version, /** @type {string | undefined} */ sequence) => {
     const newest = edits.get(sequence) ?? version;
-    return { text: newest.text, mentioned: newest.mentioned, editorId: editorOf(newest, version) };
+    const { text, mentioned, linkPreviews } = newest;
+    return { text, mentioned, linkPreviews, editorId: editorOf(newest, version) };
   };
   let end = last;
   for (let pages = 0; end > after && pages < PAGES_MAX; pages += 1) {
     const params = {
       channelId,
       encoding: /** @type {const} */ ('text'),
+      withoutPreviewImages: true,
       beforeSequence: String(end + 1),
       limit: Math.min(PAGE, end - after),
     };

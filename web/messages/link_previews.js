@@ -8,6 +8,8 @@ import { excerptNodes } from '../markup/excerpt.js';
 import { fullTime } from '../lib/format.js';
 import { Story, authorOf, isPlain } from '../lib/story.js';
 import { outage } from '../lib/outage.js';
+import { asStored } from '../link_previews/carried.js';
+import { previewCards } from '../link_previews/preview_card.js';
 import { movedTo } from '../make_private/moves.js';
 import { entriesOf } from '../offline/tail.js';
 import { isTransient } from '../store/actions.js';
@@ -17,6 +19,7 @@ import { labelOf } from '../people/channel_names.js';
 import { directory } from '../people/directory.js';
 import { avatar, nameElement, nameText } from '../people/names.js';
 import { aliasElement, mayHaveAlias } from './alias.js';
+import { contentIn } from './content.js';
 import { History } from './history.js';
 import { PREVIEWS_MAX, forwardQuery, keyOf, linkedPlaces, placeOfLink } from './message_links.js';
 import { placeOf } from './message_rows.js';
@@ -24,7 +27,7 @@ import { messageExcerpt } from './excerpts.js';
 import { dayAndTime, textNodes } from './message_view.js';
 import { t } from '../languages/translate.js';
 
-/** @typedef {{href: string, authorId: string, unixMs: number, label: string, layout?: string, words: import('../markup/excerpt.js').Run[], isReply: boolean, photos: StoredFile[]}} Card */
+/** @typedef {{href: string, authorId: string, unixMs: number, label: string, layout?: string, words: import('../markup/excerpt.js').Run[], isReply: boolean, photos: StoredFile[], pages: import('../raftogram.js').LinkPreview[], source: import('../link_previews/preview_card.js').Source}} Card */
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
 /** @typedef {import('./message_links.js').LinkedPlace} LinkedPlace */
 /**
@@ -292,6 +295,8 @@ export class LinkPreviews {
       words: [...wordsOf(view), ...forwarded.flatMap((runs) => [{ text: ' · ' }, ...runs])],
       isReply: Boolean(message.isThreadOnly),
       photos: (message.files ?? []).filter(isImage).slice(0, PHOTOS_MAX),
+      pages: asStored(contentIn(message).linkPreviews),
+      source: { channelId, sequence: view.version },
     };
   }
 
@@ -320,7 +325,7 @@ export class LinkPreviews {
 }
 
 /** @param {Card} card */
-function cardElement({ href, authorId, unixMs, label, layout, words, isReply, photos }) {
+function cardElement({ href, authorId, unixMs, label, layout, words, isReply, photos, pages, source }) {
   return make(
     'a',
     { class: 'link-preview', href },
@@ -342,5 +347,6 @@ function cardElement({ href, authorId, unixMs, label, layout, words, isReply, ph
     aliasElement({ layout }),
     make('span', { class: 'link-preview-words', dir: 'auto' }, ...excerptNodes(words)),
     photos.length > 0 ? make('div', { inert: '' }, attachmentsElement(photos)) : null,
+    previewCards(pages, source),
   ); // a click leads to the message
 }

@@ -4,6 +4,7 @@ import { browsePhotosOf, exportPhoto, photoAt } from '../files/attachments.js';
 import { isOfInputMethod } from '../lib/composition.js';
 import { confirmed } from '../lib/confirm.js';
 import { byId, make } from '../lib/dom.js';
+import { asStored } from '../link_previews/carried.js';
 import { pickEmoji } from '../markup/emoji_picker.js';
 import { cannotHover, onLongPress } from '../lib/long_press.js';
 import { actionsOn } from './action_list.js';
@@ -14,11 +15,12 @@ import { codeToCopy } from '../markup/markdown.js';
 import { messageExcerpt } from './excerpts.js';
 import { nameText } from '../people/names.js';
 import { onDemand } from '../lib/on_demand.js';
+import { contentIn } from './content.js';
 import { withPending } from './pending_changes.js';
 import { authorOf, threads } from '../lib/story.js';
 import { isInField, isShortcutAllowed, placeFocus } from '../lib/typing_focus.js';
 import { isSingleKey } from '../lib/shortcuts.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 const COPIED_MS = 1500;
 const KEYS = { e: 'edit', r: 'reply', q: 'quote', t: 'thread', u: 'unread', '+': 'react', c: 'copy', f: 'forward', p: 'pin', s: 'save', Delete: 'delete' };
@@ -177,7 +179,8 @@ export class MessageActions {
     const { sequence } = row;
     const { message, version } = viewOf(row);
     const { text = '' } = message;
-    if (action === 'edit') this.#composer.edit({ sequence, text, hasFiles: message.files?.length > 0, version });
+    if (action === 'edit') this.#composer.edit({ sequence, text, hasFiles: message.files?.length > 0, version, linkPreviews: message.linkPreviews });
+    else if (action === 'remove-preview') this.#removePreview(row, button.value);
     else if (action === 'reply' || action === 'quote') this.#composer.reply({ sequence, authorId: authorOf(message), text });
     else if (action === 'thread') this.#openThread(row);
     else if (action === 'react') this.#pick(row, button ?? row.element);
@@ -256,13 +259,27 @@ export class MessageActions {
     placeFocus(row.element); // the dialog returns the focus here
     const isConfirmed = await this.#asking(row, 'confirm-dialog', confirmed({
       title: isOwn ? t('Delete your message?') : t('Delete the message of {name}?', { name: nameText(authorOf(message)) }),
-      text: message.files?.length > 0 ? t('It is deleted for everybody, with its files. This cannot be undone.') : t('It is deleted for everybody. This cannot be undone.'),
+      text: sentences(
+        message.files?.length > 0 ? t('It is deleted for everybody, with its files. This cannot be undone.') : t('It is deleted for everybody. This cannot be undone.'),
+        t('Forwards of it will be empty.'),
+      ),
       quote: make('span', {}, ...excerptNodes(messageExcerpt(viewOf(row)))),
       action: t('Delete'),
     }));
     if (!isConfirmed) return;
     if (isOwn) this.#rows.keepErased(row, viewOf(row).message.text ?? '');
     this.#change({ kind: 'DELETE', targetSequence: row.sequence, text: '' });
+  }
+
+  // An edit that changes no text. A poll keeps its earlier text, which shows that the votes still hold.
+  async #removePreview(row, url) {
+    placeFocus(row.element);
+    const question = { title: t('Remove the preview?'), text: t('It is removed for everybody. The link stays, and the message is marked as edited.'), action: t('Remove') };
+    if (!await this.#asking(row, 'confirm-dialog', confirmed(question))) return;
+    const { message, version } = viewOf(row);
+    const { poll, linkPreviews } = contentIn(message);
+    const kept = asStored(linkPreviews.filter((preview) => preview.url !== url));
+    this.#change({ kind: 'EDIT', targetSequence: row.sequence, text: message.text, linkPreviews: kept, replaces: version, keepsEarlier: Boolean(poll) });
   }
 
   async #pick(row, anchor) {

@@ -25,7 +25,7 @@ export const publicRoot = () => new URL('.', String(session.hello?.publicUrl || 
  */
 export const markdownUrl = (address) => (publicRoot() + address).replaceAll('(', '%28').replaceAll(')', '%29');
 
-/** @param {HTMLAnchorElement} link */
+/** @param {HTMLAnchorElement | URL} link */
 export function leadsHere({ origin, host, pathname, search }) {
   const peers = /** @type {{httpAddr?: string}[]} */ (session.hello?.peers ?? []);
   return (

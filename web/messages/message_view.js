@@ -7,6 +7,7 @@ import { excerptNodes, excerptText, setExcerpt } from '../markup/excerpt.js';
 import { clockTime, dayName, dayNumber, fullTime } from '../lib/format.js';
 import { groupMention } from '../groups/group_mentions.js';
 import { isGuest } from '../guests/guests.js';
+import { previewCards } from '../link_previews/preview_card.js';
 import { markedNodes } from '../markup/markdown.js';
 import { withFewMarks } from '../markup/parser.js';
 import { withTickets } from '../markup/tickets.js';
@@ -206,6 +207,9 @@ function streamBox({ channelId }, message, me) {
   return box;
 }
 
+const removalButton = (url) =>
+  make('button', { type: 'button', class: 'icon-button', 'data-action': 'remove-preview', value: url }, icon('close', t('Remove the preview')));
+
 function pendingNote({ note, discard }) {
   const button = discard && make('button', { type: 'button', class: 'text-button' }, t('Discard'));
   button?.addEventListener('click', discard);
@@ -249,6 +253,8 @@ export function fillMessage(element, { view, place, me, isOwn = false, may = /**
   const version = `${view.version} ${pending?.editId} ${!asRead.mentioned}`;
   let previews = null;
   const isRich = hasBlocks(message);
+  const { buttons, linkPreviews } = contentIn(message);
+  const source = { channelId: place.channelId, sequence: view.version };
   const shown = setParts(body.firstChild, [
     ['alias', mayHaveAlias(message) && version, () => aliasElement(message)],
     ['quote', quoted && excerptText(quoted), () => quoteOf(quote, quoted)],
@@ -257,8 +263,9 @@ export function fillMessage(element, { view, place, me, isOwn = false, may = /**
     ['stream', Boolean(message.isStreaming), () => streamBox(place, message, me)],
     ['blocks', isRich, () => make('div', { class: 'bot-layout' })], // it outlasts edits, with what was typed into it
     ['files', message.files?.length > 0, () => attachmentsElement(message.files.map((file) => ({ ...file, authorId: message.authorId })))],
+    ['pages', linkPreviews.length > 0 && `${version} ${may?.edit}`, () => previewCards(linkPreviews, source, (url) => (may?.edit ? removalButton(url) : null))],
     ['previews', LINK_WITH_PLACE.test(message.text ?? '') && version, () => { previews = make('div'); return previews; }],
-    ['buttons', contentIn(message).buttons.length > 0 && version + JSON.stringify(message.buttons), () => botButtons.elementOf(place, message)],
+    ['buttons', buttons.length > 0 && version + JSON.stringify(message.buttons), () => botButtons.elementOf(place, message)],
     ['flags', !isDeleted && flags !== '' && flags, () => make('div', { class: 'edited is-apart flags' }, flags)],
     ['reactions', reactions.length > 0, () => make('div', { class: 'reactions' })],
     ['pending', Boolean(pending) && `${pending.note} ${pending.editId}`, () => pendingNote(pending)],
@@ -325,6 +332,7 @@ export function outboxElement(entry) {
   element.querySelector('.message-body').append(
     entry.kind ? make('a', { class: 'quote', href }) : '',
     entry.kind === 'DELETE' || entry.text === '' ? '' : contentOf({ text: entry.text }, entry.authorId),
+    previewCards(contentIn(entry).linkPreviews) ?? '',
     make('div', { class: 'message-status' }));
   return element;
 }

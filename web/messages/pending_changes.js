@@ -9,6 +9,7 @@ import { sentences, t } from '../languages/translate.js';
  * @property {string} authorId
  * @property {'EDIT' | 'DELETE' | 'REACTION'} kind
  * @property {string} text
+ * @property {import('../raftogram.js').LinkPreview[]} [linkPreviews]
  * @property {number} targetSequence
  * @property {string} [undoes] it takes back a reaction that has no sequence yet
  * @property {string} note why it waits; empty while it is too new to be shown
@@ -70,7 +71,9 @@ export function withPending(view, channelId, { withNewest = false } = {}) {
   const { note } = main ?? (counts(reactions) === counts(view.reactions) ? { note: '' } : ofReactions[0]);
   return {
     ...view,
-    message: edit ? { ...view.message, text: edit.text, mentioned: undefined } : view.message,
+    message: edit
+      ? { ...view.message, text: edit.text, mentioned: undefined, linkPreviews: edit.linkPreviews }
+      : view.message,
     reactions,
     pending: note
       ? {

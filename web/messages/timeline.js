@@ -378,8 +378,8 @@ export class Timeline extends EventTarget {
     const item = (thread ? this.threadRows() : this.#items).findLast((row) => isPlain(row.message) && this.rows.isByUser(row) &&
       !row.message.interaction && !row.transcript.isDeleted(row.message) && row.sequence !== thread);
     if (!item || !(thread || this.#reachesEnd)) return null;
-    const { message: { text = '', files }, version } = item.transcript.viewOf(item.message);
-    return { sequence: item.sequence, text, hasFiles: files?.length > 0, version };
+    const { message: { text = '', files, linkPreviews }, version } = item.transcript.viewOf(item.message);
+    return { sequence: item.sequence, text, hasFiles: files?.length > 0, version, linkPreviews };
   }
 
   // After a change of the user's name: another person is here, and has other messages. whileClosed() is called

@@ -1,4 +1,4 @@
-// A line above the messages, which names the day of the topmost one once they are scrolled.
+// A line above the messages, which names the day of the topmost one once its divider has scrolled away.
 import { make, perFrame } from '../lib/dom.js';
 import { dayName } from '../lib/format.js';
 
@@ -17,7 +17,8 @@ export function showTopDay(region, mark) {
       if (rows[middle].getBoundingClientRect().bottom > top) high = middle;
       else low = middle + 1;
     }
-    const time = region.scrollTop > 0 && rows[low]?.querySelector('time')?.dateTime;
+    const isNamed = (rows[low]?.querySelector('.divider.day')?.getBoundingClientRect().bottom ?? top) > top;
+    const time = region.scrollTop > 0 && !isNamed && rows[low]?.querySelector('time')?.dateTime;
     const day = time ? dayName(new Date(time)) : '';
     if (day !== (label.dataset.day ?? '')) label.dataset.day = day;
   });

@@ -115,6 +115,7 @@ const erased = (message) => ({
   files: [],
   buttons: undefined,
   interaction: undefined,
+  linkPreviews: undefined,
 });
 
 /**
@@ -163,9 +164,10 @@ function rewritesIn(tail, messages) {
 function rewritten(message, edit) {
   if (!edit || Number(message.sequence) >= Number(edit.sequence)) return message;
   if (message.kind === 'EDIT') return erased(message);
-  const { text, payload, mentioned, buttons, layout } = edit;
+  const { text, payload, mentioned, buttons, layout, linkPreviews } = edit;
   const isUnchanged = Boolean(layout) && text === message.text; // an app has changed its metadata, which gets no mark
-  return { ...message, text, payload, mentioned, buttons, layout, isRewritten: message.isRewritten || !isUnchanged };
+  const isRewritten = message.isRewritten || !isUnchanged;
+  return { ...message, text, payload, mentioned, buttons, layout, linkPreviews, isRewritten };
 }
 
 /**

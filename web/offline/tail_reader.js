@@ -57,7 +57,8 @@ export class TailReader {
     const { base, rest } = this.#old;
     const end = Number(base.messages.at(-1)?.sequence ?? 0);
     /** @type {(params: object, page: Page) => Promise<Page>} */
-    const read = (params, page) => this.#page('ReadHistory', { encoding: 'text', limit: ENTRIES, ...params }, page);
+    const read = (params, page) =>
+      this.#page('ReadHistory', { encoding: 'text', withoutPreviewImages: true, limit: ENTRIES, ...params }, page);
     const pages =
       end > 0 &&
       (await Promise.all([

@@ -4,7 +4,7 @@ import { withoutControls } from '../lib/bidi.js';
 import { make, setText } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
 import { watch } from '../store/effects.js';
-import { session } from '../store/state.js';
+import { session, tab } from '../store/state.js';
 
 /** @typedef {{name: string, logoUrl: string}} Identity */
 
@@ -49,11 +49,14 @@ class Organization {
         callUrl = '',
         patterns = [],
         hasCalls = false,
+        hasLinkPreviews = false,
       } = client.hello?.hasAccounts
         ? await client.call('GetOrganization', {}, { timeoutMs: LOAD_MS })
         : { hasCalls: true }; // without accounts, only JoinCall tells whether calls are off
       this.learn({ name, logoUrl });
-      if (hasLogin) Object.assign(session, { links: { callUrl, patterns }, hasCalls });
+      if (!hasLogin) return;
+      Object.assign(session, { links: { callUrl, patterns }, hasCalls });
+      tab.hasLinkPreviews = hasLinkPreviews;
     } catch {
       // The next connection asks again.
     }

@@ -1,6 +1,7 @@
 // Edits the organization's name and logo. SetOrganization replaces both.
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form, input } from '../lib/forms.js';
+import { previewsSection } from '../link_previews/preview_setting.js';
 import { linksSection } from './links_form.js';
 import { organization } from './organization.js';
 import { SIDE_PIXELS, encodeSquare, loadImage } from '../people/square.js';
@@ -109,6 +110,7 @@ export function organizationTab({ client }) {
           form({ id: 'organization-form', submit: t('Save name'), action }, field(t('Name'), name)),
         ),
         logoSection(client, current.logoUrl !== ''),
+        previewsSection(client, current.hasLinkPreviews),
         linksSection(client, current),
       );
     },

@@ -4,11 +4,13 @@
 // cancellation is a held call, because a queued one would seem done. "Send now" replaces the item with one that is due
 // in a second, which is atomic and keeps the files.
 import { CALL_OPTIONS } from '../lib/forms.js';
+import { sendWithPreviews } from '../link_previews/carried.js';
 import { payloadBytes } from '../raftogram.js';
 import { actions } from '../store/actions.js';
 import { afterChange, signal } from '../store/effects.js';
 import { session, tab } from '../store/state.js';
 import { nowMs } from './clock.js';
+import { upcoming } from './repeats.js';
 import { HOUR_MS, MINUTE_MS } from './zoned_time.js';
 
 /**
@@ -17,6 +19,7 @@ import { HOUR_MS, MINUTE_MS } from './zoned_time.js';
  * @property {any} message as for SendMessage
  * @property {string} text
  * @property {number} unixMs
+ * @property {import('./repeats.js').Repeat} [repeat]
  * @property {boolean} isReminder
  * @property {string} failure
  * @property {import('../raftogram.js').StoredFile[]} files
@@ -24,7 +27,7 @@ import { HOUR_MS, MINUTE_MS } from './zoned_time.js';
  * @property {Blob[]} [copies] of its files, once it is cancelled
  * @property {boolean} [mayBeSent] the cancellation did not find it
  */
-/** @typedef {{message: any, isReminder: boolean, replacesScheduledId?: string}} Request */
+/** @typedef {{message: any, isReminder: boolean, replacesScheduledId?: string, repeat?: Item['repeat']}} Request */
 
 const LEAD_MS = 1000;
 const KEPT_UNITS_MAX = 128 * 1024; // of JSON in the offline copy
@@ -63,7 +66,8 @@ export class ScheduledList {
     const queued = actions
       .all('remind')
       .filter(({ key, isDeferred }) => isDeferred && !stored.some(({ message }) => message.clientMessageId === key))
-      .map(({ key, args: { text, unixMs } }) => ({
+      .map(({ key, args: { text, unixMs, repeat } }) => ({
+ repeat,
         id: key,
         message: {},
         text,
@@ -103,16 +107,15 @@ export class ScheduledList {
   }
 
   /**
-   * A time that has passed means "at once". The cluster takes only future times, so the lead doubles until it does.
+   * A time that has passed means "at once", or for a series its next time. The cluster takes only future times, so the lead doubles until it does.
    * @type {(request: Request, unixMs: number, options?: object) => Promise<void>}
    */
   async store(request, unixMs, options = CALL_OPTIONS) {
     for (let leadMs = LEAD_MS; ; leadMs *= 2) {
       try {
-        await this.#parts.client.call(
-          'ScheduleMessage',
-          { ...request, sendUnixMs: Math.max(unixMs, nowMs() + leadMs) },
-          options,
+        const sendUnixMs = Math.max(upcoming(request.repeat, unixMs, nowMs() + leadMs), nowMs() + leadMs);
+        await sendWithPreviews(request.message, (message) =>
+          this.#parts.client.call('ScheduleMessage', { ...request, message, sendUnixMs }, options),
         );
         await this.changed();
         return;
@@ -150,7 +153,8 @@ export class ScheduledList {
       if (!result) return { items: known?.items ?? [], tag };
       const { scheduled, files = [], hasMore } = result;
       items.push(
-        ...scheduled.map(({ scheduledId, message, sendUnixMs, isReminder, failure }) => ({
+        ...scheduled.map(({ scheduledId, message, sendUnixMs, isReminder, failure, repeat }) => ({
+ repeat,
           id: scheduledId,
           message,
           text: new TextDecoder().decode(payloadBytes(message)),

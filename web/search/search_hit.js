@@ -1,11 +1,12 @@
 // One hit of a search: where, who and when, and the text around its first match.
 import { icon, make, setText } from '../lib/dom.js';
 import { attachmentsElement } from '../files/attachments.js';
-import { plainName } from '../files/file_words.js';
+import { fileLabel, plainName } from '../files/file_words.js';
 import { isImage, playerOf } from '../files/media_types.js';
 import { byteCount, clockTime, dayNumber, fullTime } from '../lib/format.js';
 import { aliasElement } from '../messages/alias.js';
-import { currentOf, hasBlocks } from '../messages/content.js';
+import { previewCards } from '../link_previews/preview_card.js';
+import { contentIn, currentOf, hasBlocks } from '../messages/content.js';
 import { forwardedExcerpts, remindedExcerpt } from '../messages/link_previews.js';
 import { placeOf } from '../messages/message_rows.js';
 import { botButtons, editorNote } from '../messages/message_view.js';
@@ -85,7 +86,7 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
   const pictures = showsPictures ? files.filter(isImage).slice(0, PICTURES_MAX) : [];
   /** @param {import('../raftogram.js').StoredFile} file */
   const fileElement = (file) => {
-    const name = excerptNodes(excerptOf(plainName(file.name), { ...options, isLiteral: true }));
+    const name = excerptNodes(excerptOf(fileLabel(file), { ...options, isLiteral: true }));
     if (pictures.includes(file)) {
       const isMatch = find(plainName(file.name)).length > 0;
       return make('span', { class: isMatch ? 'hit-file' : 'visually-hidden' }, make('span', { dir: 'ltr' }, ...name));
@@ -133,6 +134,7 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
       runs.length > 0 ? words : null,
       pictures.length > 0 ? make('div', { inert: '' }, attachmentsElement(pictures)) : null, // a click opens the message
       ...files.map(fileElement),
+      previewCards(contentIn(currentOf({ message, text })).linkPreviews, { channelId, sequence: message.sequence }),
     ),
     hasButtons(message) ? botButtons.elementOf({ channelId, isCard: true }, message) : null,
   );

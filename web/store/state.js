@@ -84,6 +84,7 @@ export const tab = store.record(
     provisionalIds: /** @type {string[]} */ ([]), // see people/new_directs.js
     pushNote: '', // whether notifications arrive with the tab closed
     hasPreferences: false, // from a node
+    hasLinkPreviews: false, // an admin has turned them on
     connection: {
       shown: 'starting',
       level: 'wait',

@@ -9,6 +9,7 @@ import { shot } from '../lib/browser.mjs';
 import { openDetails } from '../lib/details.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
 import { searchMessages } from '../lib/sidebar.mjs';
+import { previewOf } from '../lib/site.mjs';
 
 const scene = office();
 const channelId = 'kinds';
@@ -25,8 +26,8 @@ async function changed(fields, ...changes) {
   return targetSequence;
 }
 
-async function withFile(name, fields) {
-  const { fileId } = await scene.bob.upload({ channelId, name, data: 'x' });
+async function withFile(name, fields, durationMs) {
+  const { fileId } = await scene.bob.upload({ channelId, name, data: 'x', durationMs });
   return send(scene.bob, { fileIds: [fileId], ...fields });
 }
 
@@ -62,12 +63,28 @@ const BY_PEOPLE = {
     whole: [/Soup\W*0.*Rice\W*1\D*bob/s, /Several choices/],
   },
   file: { send: (place) => withFile('minutes.pdf', place), words: [/minutes\.pdf/] },
+  log: { send: (place) => withFile('api.log', place), words: [/api\.log/] },
+  voice: { send: (place) => withFile('voice.m4a', place, 67000), words: [/Voice message\W*1\\?:07/] },
   'file with text': {
     send: (place) => withFile('budget.pdf', { text: 'the numbers', ...place }),
     words: [/the numbers/, /budget\.pdf/],
   },
   data: { send: (place) => send(scene.bob, { payload: '/wD+', ...place }), words: [/Data for a program \(3.B\)/] },
   empty: { send: (place) => send(scene.bob, { text: '', ...place }), words: [/An empty message/] },
+  'link preview': {
+    send: (place) => {
+      const url = 'https://notes.example/7';
+      return send(scene.bob, { text: `read ${url}`, linkPreviews: [previewOf(url, 'The outage')], ...place });
+    },
+    words: [/read/, /notes\.example/, /The outage/, /What went wrong/],
+  },
+  'removed link preview': {
+    send: (place) => {
+      const text = 'https://notes.example/8';
+      return changed({ text, linkPreviews: [previewOf(text, 'withdrawn')], ...place }, { kind: 'EDIT', text });
+    },
+    words: [/notes\.example\/8/],
+  },
   forward: {
     send: (place) => send(scene.bob, { text: `look\n[Forwarded message](${forwardUrl})`, ...place }),
     words: [/look/, /said elsewhere/],
@@ -239,6 +256,7 @@ const PLACES = {
 test('every kind of message is sent', async () => {
   const { root: admin, ann, bob } = scene;
   app = await addApp(scene, {});
+  await admin.call('SetLinkPreviews', { isEnabled: true }, RETRY);
   for (const id of [channelId, 'links', 'elsewhere']) await scene.channel(id);
   const { path } = await admin.call('CreateIncomingHook', { channelId, name: 'ci' }, RETRY);
   hookUrl = new URL(path, scene.team.url);
