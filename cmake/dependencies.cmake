@@ -19,9 +19,11 @@ pkg_check_modules(LIBJPEG IMPORTED_TARGET libjpeg>=2.0) # libjpeg-turbo
 pkg_check_modules(LIBPNG IMPORTED_TARGET libpng>=1.6)
 pkg_check_modules(LIBWEBP IMPORTED_TARGET libwebp libwebpdemux)
 pkg_check_modules(LCMS IMPORTED_TARGET lcms2)
+pkg_check_modules(GUMBO IMPORTED_TARGET gumbo)
 foreach(library LIBCURL:libcurl4-openssl-dev UTF8PROC:libutf8proc-dev LIBARGON2:libargon2-dev LIBCRYPTO:libssl-dev
                 SQLITE:libsqlite3-dev LIBARCHIVE:libarchive-dev LIBZSTD:libzstd-dev LIBPSL:libpsl-dev
-                LIBIDN2:libidn2-dev LIBJPEG:libjpeg-dev LIBPNG:libpng-dev LIBWEBP:libwebp-dev LCMS:liblcms2-dev)
+                LIBIDN2:libidn2-dev LIBJPEG:libjpeg-dev LIBPNG:libpng-dev LIBWEBP:libwebp-dev LCMS:liblcms2-dev
+                GUMBO:libgumbo-dev)
   string(REPLACE ":" ";" pair ${library})
   list(GET pair 0 name)
   list(GET pair 1 package)

@@ -195,6 +195,35 @@ static int run_call_url(struct cluster *cluster, const struct arguments *argumen
     return change_link(cluster, NULL, arguments->operands[1], arguments->is_json);
 }
 
+/* ---- link previews ---- */
+
+static int run_previews(struct cluster *cluster, const struct arguments *arguments)
+{
+    if (arguments->operand_count > 1) {
+        const char *word = arguments->operands[1];
+        Raftogram__V1__SetLinkPreviewsRequest request =
+            RAFTOGRAM__V1__SET_LINK_PREVIEWS_REQUEST__INIT;
+        request.is_enabled = strcmp(word, "on") == 0;
+        if (!request.is_enabled && strcmp(word, "off") != 0) {
+            complain("link-previews takes on or off, not \"%s\"", word);
+            return EXIT_USAGE;
+        }
+        const int code = CLUSTER_CALL(cluster, CALL_ONCE, "SetLinkPreviews", &request.base, NULL);
+        if (code != 0) {
+            return code;
+        }
+    }
+    SCOPED_PROTO Raftogram__V1__OrganizationResponse *current = NULL;
+    const int code = get_links(cluster, &current);
+    if (code != 0 || arguments->is_json) {
+        return code != 0 ? code : print(current, true);
+    }
+    SCOPED(table) table = TABLE("LINK PREVIEWS");
+    table_add_text(&table, current->has_link_previews ? "on" : "off");
+    table_print(&table);
+    return EXIT_DONE;
+}
+
 static const struct action actions[] = {
     {"show", "", 0, 0, 0, run_show},
     {"name", "NAME", 1, 1, 0, run_name},
@@ -204,6 +233,7 @@ static const struct action actions[] = {
     {"link", "PREFIX URL", 2, 2, 0, run_link},
     {"remove-link", "PREFIX", 1, 1, 0, run_link},
     {"call-url", "URL", 1, 1, 0, run_call_url},
+    {"link-previews", "[on|off]", 0, 1, 0, run_previews},
 };
 
 static int run_organization(struct cluster *cluster, const struct arguments *arguments)
@@ -216,7 +246,7 @@ static int run_organization(struct cluster *cluster, const struct arguments *arg
 
 const struct verb verb_organization = {
     .name = "organization",
-    .synopsis = "[show|name|logo|remove-logo|links|link|remove-link|call-url] ...",
+    .synopsis = "[show|name|logo|remove-logo|links|link|remove-link|call-url|link-previews] ...",
     .summary = "Shows or sets the name, the logo and the links",
     .help = "  show                prints the name, and the path of the logo; the default\n"
             "  name NAME           sets the name, of at most 128 bytes; \"\" removes it\n"
@@ -226,6 +256,7 @@ const struct verb verb_organization = {
             "  link PREFIX URL     links PREFIX and digits to URL, where {id} is the digits\n"
             "  remove-link PREFIX  removes that link\n"
             "  call-url URL        sets where calls are held; {id} is the room; \"\" removes it\n"
+            "  link-previews       prints whether outside links have previews; on or off sets it\n"
             "\n"
             "Only admins may change them. Everybody who can reach the server sees the name and\n"
             "the logo. Everybody who has logged in sees the links.\n"
@@ -233,8 +264,9 @@ const struct verb verb_organization = {
             "Examples:\n"
             "  raftogramctl organization name \"Fernwick Ltd\"\n"
             "  raftogramctl organization logo logo.png\n"
+            "  raftogramctl organization link-previews on\n"
             "  raftogramctl organization link PAY- 'https://jira.example.com/browse/PAY-{id}'\n",
     .operands_max = 3,
-    .first_operand = "show|name|logo|remove-logo|links|link|remove-link|call-url",
+    .first_operand = "show|name|logo|remove-logo|links|link|remove-link|call-url|link-previews",
     .run = run_organization,
 };

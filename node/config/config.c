@@ -242,6 +242,21 @@ static const struct config_key webhooks_keys[] = {
 };
 static const struct config_section webhooks_section = SECTION_OF(webhooks_keys);
 
+static const struct config_key link_previews_keys[] = {
+    {
+        .name = "allowed_hosts",
+        .kind = CONFIG_LIST,
+        .offset = offsetof(struct config_link_previews, allowed_hosts),
+        .item = &hook_host_item,
+        .item_size = ADDRESS_BYTES_MAX + 1,
+        .count_offset = offsetof(struct config_link_previews, allowed_host_count),
+        .count_max = CONFIG_HOOK_HOSTS_MAX,
+        .reload = CONFIG_RELOAD,
+        .scope = CONFIG_ALL,
+    },
+};
+static const struct config_section link_previews_section = SECTION_OF(link_previews_keys);
+
 static const struct config_key grpc_keys[] = {
     {.name = "reflection",
      .kind = CONFIG_BOOL,
@@ -408,6 +423,8 @@ static const struct config_key root_keys[] = {
     SECTION_AT("backups", offsetof(struct config, backups), config_backups_section, false),
     SECTION_AT("search", offsetof(struct config, search), search_section, false),
     SECTION_AT("webhooks", offsetof(struct config, webhooks), webhooks_section, false),
+    SECTION_AT("link_previews", offsetof(struct config, link_previews), link_previews_section,
+               false),
     SECTION_AT("push", offsetof(struct config, push), config_push_section, false),
     SECTION_AT("mail", offsetof(struct config, mail), config_mail_section, false),
     SECTION_AT("calls", offsetof(struct config, calls), config_calls_section, false),
@@ -886,7 +903,14 @@ static int check_config(struct config_reader *reader, struct config *config)
         rc = check_default_language(reader, config->language);
     }
     if (rc == 0) {
-        rc = config_check_webhooks(reader, &config->webhooks);
+        struct config_webhooks *hooks = &config->webhooks;
+        rc = config_check_hosts(reader, "webhooks", hooks->allowed_hosts, hooks->allowed_host_count,
+                                hooks->allowed_addresses);
+    }
+    if (rc == 0) {
+        struct config_link_previews *links = &config->link_previews;
+        rc = config_check_hosts(reader, "link_previews", links->allowed_hosts,
+                                links->allowed_host_count, links->allowed_addresses);
     }
     if (rc == 0) {
         rc = config_check_push(reader, &config->push);

@@ -157,6 +157,12 @@ struct config_webhooks {
     char ca_file[CONFIG_PATH_BYTES_MAX + 1];                 /* "": the system's CAs */
 };
 
+struct config_link_previews {
+    char allowed_hosts[CONFIG_HOOK_HOSTS_MAX][ADDRESS_BYTES_MAX + 1];
+    size_t allowed_host_count;
+    struct address allowed_addresses[CONFIG_HOOK_HOSTS_MAX]; /* as above */
+};
+
 struct config_push {
     char contact[CONFIG_PUBLIC_URL_BYTES_MAX + 1]; /* "": off */
     char allowed_hosts[CONFIG_HOSTS_MAX][ADDRESS_BYTES_MAX + 1];
@@ -273,6 +279,7 @@ struct config {
     struct config_files files;
     struct config_search search;
     struct config_webhooks webhooks;
+    struct config_link_previews link_previews;
     struct config_push push;
     struct config_mail mail;
     struct config_backups backups;

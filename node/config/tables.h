@@ -119,8 +119,9 @@ int config_check_acme(struct config_reader *reader, struct config *config);
 
 /* ---- webhooks.c ---- */
 
-/* Fills allowed_addresses. Errors: ERR_INVALID, with the error written. */
-int config_check_webhooks(struct config_reader *reader, struct config_webhooks *webhooks);
+/* Parses the allowed_hosts of a section. Errors: ERR_INVALID, with the error written. */
+int config_check_hosts(struct config_reader *reader, const char *section,
+                       char hosts[][ADDRESS_BYTES_MAX + 1], size_t count, struct address *out);
 /* Parses HOST or HOST:PORT, which is not empty. Without a port, that of `out` is 0. */
 bool config_parse_host(const char *text, struct address *out);
 

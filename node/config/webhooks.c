@@ -1,4 +1,4 @@
-/* Validates and parses webhooks.allowed_hosts. */
+/* Validates and parses webhooks.allowed_hosts, and link_previews.allowed_hosts, which is alike. */
 #include "config/tables.h"
 #include "config/value.h"
 
@@ -18,15 +18,16 @@ bool config_parse_host(const char *text, struct address *out)
     return true;
 }
 
-int config_check_webhooks(struct config_reader *reader, struct config_webhooks *webhooks)
+int config_check_hosts(struct config_reader *reader, const char *section,
+                       char hosts[][ADDRESS_BYTES_MAX + 1], size_t count, struct address *out)
 {
-    for (size_t i = 0; i < webhooks->allowed_host_count; i++) {
-        const char *text = webhooks->allowed_hosts[i];
-        if (config_parse_host(text, &webhooks->allowed_addresses[i])) {
+    for (size_t i = 0; i < count; i++) {
+        const char *text = hosts[i];
+        if (config_parse_host(text, &out[i])) {
             continue;
         }
         char key[64];
-        snprintf(key, sizeof(key), "webhooks.allowed_hosts[%zu]", i);
+        snprintf(key, sizeof(key), "%s.allowed_hosts[%zu]", section, i);
         /* A pasted URL may hold a secret. */
         return config_reader_fail(reader, config_reader_line(reader, text), key,
                                   "\"%s\" is not HOST or HOST:PORT; write it without scheme, path "

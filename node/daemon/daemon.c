@@ -27,6 +27,7 @@
 #include "services/job_list.h"
 #include "services/keyring/keyring.h"
 #include "services/languages/languages.h"
+#include "services/link_previews/link_previews.h"
 #include "services/notifications/notifications.h"
 #include "services/presence/presence.h"
 #include "services/previews/previews.h"
@@ -370,6 +371,10 @@ static int allow_targets(struct daemon *daemon, char *error, size_t error_size)
     int rc = daemon_read_hook_targets(daemon->config, &targets, error, error_size);
     if (rc == 0) {
         dispatch_set_hook_targets(daemon->dispatch, targets);
+        rc = daemon_read_preview_hosts(daemon->config, &targets, error, error_size);
+    }
+    if (rc == 0) {
+        link_previews_set_hosts(daemon->dispatch, targets);
         rc = daemon_read_push(daemon->config, &push, error, error_size);
     }
     if (rc == 0) {

@@ -307,6 +307,9 @@ struct tls_files daemon_peer_tls_files(const struct config *config);
 /* Reads webhooks.allowed_hosts and ca_file, as outbound_targets_create(). */
 int daemon_read_hook_targets(const struct config *config, struct outbound_targets **out,
                              char *error, size_t error_size);
+/* The same for link_previews.allowed_hosts. */
+int daemon_read_preview_hosts(const struct config *config, struct outbound_targets **out,
+                              char *error, size_t error_size);
 /* The same for the section `mail`. Its relay is NULL if mail is off. */
 int daemon_read_mail(const struct config *config, struct mail_settings *out, char *error,
                      size_t error_size);

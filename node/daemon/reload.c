@@ -20,6 +20,7 @@
 #include "provider/provider.h"
 #include "services/hooks/hooks.h"
 #include "services/languages/languages.h"
+#include "services/link_previews/link_previews.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -155,6 +156,7 @@ struct candidate {
     struct auth_rules *rules;
     struct provider_config *provider;
     struct outbound_targets *hook_targets;
+    struct outbound_targets *preview_hosts;
     struct push_settings push;
     struct mail_settings mail;
     struct s3_secrets *s3_secrets;
@@ -213,6 +215,9 @@ static int prepare(struct daemon *daemon, bool is_asked, struct candidate *out, 
         rc = daemon_read_hook_targets(out->config, &out->hook_targets, error, error_size);
     }
     if (rc == 0) {
+        rc = daemon_read_preview_hosts(out->config, &out->preview_hosts, error, error_size);
+    }
+    if (rc == 0) {
         rc = daemon_read_push(out->config, &out->push, error, error_size);
     }
     if (rc == 0) {
@@ -237,6 +242,7 @@ static void discard(struct candidate *candidate)
     auth_release(candidate->rules);
     provider_config_release(candidate->provider);
     outbound_targets_release(candidate->hook_targets);
+    outbound_targets_release(candidate->preview_hosts);
     outbound_targets_release(candidate->push.targets);
     mail_relay_release(candidate->mail.relay);
     s3_secrets_destroy(candidate->s3_secrets);
@@ -273,6 +279,7 @@ static void commit(struct daemon *daemon, struct candidate *candidate)
     daemon_commit_guard(daemon, candidate->rules, candidate->audit_fd);
     provider_reconfigure(daemon->provider, candidate->provider);
     dispatch_set_hook_targets(daemon->dispatch, candidate->hook_targets);
+    link_previews_set_hosts(daemon->dispatch, candidate->preview_hosts);
     dispatch_set_push(daemon->dispatch, &candidate->push);
     dispatch_set_mail(daemon->dispatch, &candidate->mail);
     dispatch_set_language(daemon->dispatch, candidate->config->language);

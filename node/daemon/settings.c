@@ -65,6 +65,14 @@ int daemon_read_hook_targets(const struct config *config, struct outbound_target
                                    webhooks->ca_file, out, error, error_size);
 }
 
+int daemon_read_preview_hosts(const struct config *config, struct outbound_targets **out,
+                              char *error, size_t error_size)
+{
+    const struct config_link_previews *links = &config->link_previews;
+    return outbound_targets_create(links->allowed_addresses, links->allowed_host_count, "", out,
+                                   error, error_size);
+}
+
 /* `contact` is a mailto: or https: URL. The names are those that are reserved, or usual in private
  * networks. */
 static bool is_at_public_domain(const char *contact)

@@ -1,1 +1,1 @@
-raftogram_module(fetch DEPS base LIBS PkgConfig::LIBCURL Threads::Threads)
+raftogram_module(fetch DEPS base LIBS PkgConfig::LIBCURL PkgConfig::LIBIDN2 Threads::Threads)

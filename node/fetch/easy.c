@@ -1,6 +1,7 @@
 /* Turns a request into the options of a libcurl handle. */
 #include "fetch/easy.h"
 
+#include "base/accept.h"
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "base/version.h"
@@ -8,6 +9,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static int add_headers(const struct fetch_request *request, struct curl_slist **headers)
 {
@@ -34,6 +36,16 @@ bool easy_use_system_cas(CURL *easy)
     }
     /* The CAs are then read from the bundle alone, which libcurl caches. */
     return EASY_SET(CURLOPT_CAPATH, NULL);
+}
+
+curl_socket_t easy_open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address)
+{
+    int fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+    if (fd >= 0 && accept_is_short(fd, ACCEPT_KEPT_BY_CLIENTS)) {
+        close(fd);
+        return CURL_SOCKET_BAD;
+    }
+    return fd;
 }
 
 int easy_prepare(CURL *easy, const struct fetch_request *request, struct curl_slist **headers)

@@ -1,7 +1,6 @@
 /* libcurl's socket interface on epoll. */
 #include "fetch/poster.h"
 
-#include "base/accept.h"
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/memory.h"
@@ -57,23 +56,12 @@ static size_t on_body(char *data, size_t size, size_t count, void *context)
     return on_header(data, size, count, post);
 }
 
-/* Leaves the last descriptors to the node's files and peers, as the ports do. */
-static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address)
-{
-    int fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-    if (fd >= 0 && accept_is_short(fd, ACCEPT_KEPT_BY_CLIENTS)) {
-        close(fd);
-        return CURL_SOCKET_BAD;
-    }
-    return fd;
-}
-
 static bool set_options(CURL *easy, struct post *post)
 {
     return EASY_SET(CURLOPT_PRIVATE, post) && EASY_SET(CURLOPT_WRITEFUNCTION, on_body) &&
            EASY_SET(CURLOPT_WRITEDATA, post) && EASY_SET(CURLOPT_HEADERFUNCTION, on_header) &&
            EASY_SET(CURLOPT_HEADERDATA, post) && EASY_SET(CURLOPT_ERRORBUFFER, post->error) &&
-           EASY_SET(CURLOPT_OPENSOCKETFUNCTION, open_socket) &&
+           EASY_SET(CURLOPT_OPENSOCKETFUNCTION, easy_open_socket) &&
            EASY_SET(CURLOPT_UPLOAD_BUFFERSIZE, BUFFER_BYTES);
 }
 

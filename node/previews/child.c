@@ -1,4 +1,6 @@
-/* The life of the child: one image from stdin, and its preview to stdout. */
+/* The life of the child: one image or page from stdin, and its preview to stdout. */
+#include "base/ascii.h"
+#include "previews/charset.h"
 #include "previews/preview_internal.h"
 
 #include <errno.h>
@@ -27,8 +29,9 @@ static void write_all(const void *data, size_t size)
     }
 }
 
-static struct bytes convert(struct bytes file, uint32_t side)
+static struct bytes convert(struct bytes file, uint32_t side, bool is_thumbnail)
 {
+    require(side > 0 && side <= PREVIEW_SIDE_MAX);
     struct picture picture = {0};
     switch (preview_format_of(file)) {
     case PREVIEW_JPEG:
@@ -44,6 +47,11 @@ static struct bytes convert(struct bytes file, uint32_t side)
         sandbox_give_up();
     }
     picture_turn_upright(&picture);
+    if (is_thumbnail) {
+        picture_convert_to_srgb(&picture);
+        picture_put_on_white(&picture);
+        return picture_write_thumbnail(&picture);
+    }
     const bool is_opaque = picture_is_opaque(&picture);
     if (!is_opaque || !picture_may_keep_profile(&picture)) {
         picture_convert_to_srgb(&picture);
@@ -51,10 +59,22 @@ static struct bytes convert(struct bytes file, uint32_t side)
     return is_opaque ? picture_write_jpeg(&picture) : picture_write_png(&picture);
 }
 
-void child_run(void)
+static struct bytes read_page(struct bytes input)
 {
+    struct card *card = sandbox_allocate(1, sizeof(*card));
+    const size_t type_size = strnlen(input.data, input.size);
+    require(type_size < input.size);
+    html_read_card(ascii_skip(input, type_size + 1), input.data, card);
+    return (struct bytes){card, sizeof(*card)};
+}
+
+void child_run(enum child_job job)
+{
+    if (job == CHILD_PAGE) {
+        charset_load();
+    }
     struct child_greeting greeting = {0};
-    const char *failed_step = sandbox_enter();
+    const char *failed_step = job == CHILD_IMAGE ? sandbox_enter(CHILD_CPU_S, CHILD_MEMORY_BYTES) : sandbox_enter(LINK_CPU_S, LINK_MEMORY_BYTES);
     if (failed_step != NULL) {
         greeting.error = errno;
         (void)snprintf(greeting.step, sizeof(greeting.step), "%s", failed_step);
@@ -65,13 +85,14 @@ void child_run(void)
     }
     struct child_request request;
     read_all(&request, sizeof(request));
-    require(request.side > 0 && request.side <= PREVIEW_SIDE_MAX);
     uint8_t *file = sandbox_allocate(request.size, 1);
     read_all(file, request.size);
-    const struct bytes image = convert((struct bytes){file, request.size}, request.side);
-    const uint32_t size = (uint32_t)image.size;
+    const struct bytes input = {file, request.size};
+    const struct bytes output =
+        job == CHILD_PAGE ? read_page(input) : convert(input, request.side, job == CHILD_THUMBNAIL);
+    const uint32_t size = (uint32_t)output.size;
     write_all(&size, sizeof(size));
-    write_all(image.data, image.size);
+    write_all(output.data, output.size);
     read_all(&request, 1); /* the node reads our CPU time, and then kills us */
     _exit(0);
 }

@@ -13,6 +13,7 @@
 #define QUALITY_MIN 40
 #define QUALITY_STEP 10
 #define SMALL_BYTES (32u << 10)
+#define THUMBNAIL_BYTES (4u << 10)
 
 struct reader {
     struct jpeg_decompress_struct jpeg;
@@ -142,14 +143,26 @@ static struct bytes encode(const struct picture *picture, int quality)
     return (struct bytes){data, size};
 }
 
+static struct bytes encode_within(const struct picture *picture, size_t goal_bytes)
+{
+    for (int quality = QUALITY_MAX;; quality -= QUALITY_STEP) {
+        const struct bytes image = encode(picture, quality);
+        if (image.size <= goal_bytes || quality <= QUALITY_MIN) {
+            return image;
+        }
+    }
+}
+
 /* Fine detail hides artifacts, so the quality falls until a pixel takes two bits. */
 struct bytes picture_write_jpeg(const struct picture *picture)
 {
     const size_t goal = (size_t)picture->width * picture->height / 4;
-    for (int quality = QUALITY_MAX;; quality -= QUALITY_STEP) {
-        const struct bytes image = encode(picture, quality);
-        if (image.size <= goal || image.size <= SMALL_BYTES || quality <= QUALITY_MIN) {
-            return image;
-        }
-    }
+    return encode_within(picture, goal > SMALL_BYTES ? goal : SMALL_BYTES);
+}
+
+struct bytes picture_write_thumbnail(const struct picture *picture)
+{
+    struct picture lossy = *picture;
+    lossy.is_lossless = false;
+    return encode_within(&lossy, THUMBNAIL_BYTES);
 }

@@ -120,3 +120,14 @@ bool picture_is_opaque(const struct picture *picture)
     }
     return true;
 }
+
+void picture_put_on_white(struct picture *picture)
+{
+    for (size_t i = 0; i < (size_t)picture->width * picture->height; i++) {
+        uint8_t *pixel = picture->pixels + i * 4;
+        for (int channel = 0; channel < 3; channel++) {
+            pixel[channel] = (uint8_t)(255 - (255 - pixel[channel]) * pixel[3] / 255);
+        }
+        pixel[3] = 255;
+    }
+}

@@ -1,17 +1,18 @@
-/* Makes previews of uploaded images. Decoders are a common target of attacks, so an image is
- * decoded and scaled only in a sandboxed child process.
+/* Makes previews of images and web pages. Decoders are a common target of attacks, so these are
+ * read only in a sandboxed child process.
  *
- * The child is the running program, executed anew for each image. So it never sees two images, and
- * an upgrade on disk does not change the protocol. It has an empty environment and one socket.
- * Before it receives the image it installs a seccomp filter, for amd64 or arm64, and may then only
+ * The child is the running program, executed anew for each input. So it never sees two, and an
+ * upgrade on disk does not change the protocol. It has one socket, and no variable but GCONV_PATH.
+ * Before it receives the input it installs a seccomp filter, for amd64 or arm64, and may then only
  * read, write, exit and map private memory.
  *
  * Reading order: process.c and format.c run in the node. child.c, sandbox.c, jpeg.c, png.c, webp.c,
- * exif.c, color.c and picture.c run in the child. */
+ * exif.c, color.c and picture.c run in the child, and for a page html.c, charset.c and title.c. */
 #ifndef RAFTOGRAM_PREVIEW_H
 #define RAFTOGRAM_PREVIEW_H
 
 #include "base/buf.h"
+#include "previews/card.h"
 
 #define PREVIEW_SIDE_MAX 1600
 #define PREVIEW_BYTES_MAX (16u << 20)
@@ -45,6 +46,12 @@ void preview_main(int argc, char **argv);
 enum preview_format preview_format_of(struct bytes image);
 /* Scales `source` down to at most `side` pixels on each side. Blocks until the child is gone. */
 struct preview preview_make(struct bytes source, uint32_t side, const struct preview_limit *limit);
+/* The same for a picture that is stored with a message: a JPEG of about 4 kB. */
+struct preview preview_make_thumbnail(struct bytes source, const struct preview_limit *limit);
+/* Reads a page that came with this Content-Type. PREVIEW_IMPOSSIBLE: it has no title, or only stands
+ * in for a page, as one for an error, a login or consent does. */
+enum preview_outcome preview_read_page(struct bytes html, const char *content_type,
+                                       const struct preview_limit *limit, struct card *out);
 /* Tests the sandbox by starting a child without an image. False: it cannot work on this machine,
  * and the log says why. */
 bool preview_probe(const struct preview_limit *limit);

@@ -1,5 +1,5 @@
 /* The protocol between the node and the child, and the parts of the child. The child handles one
- * image, so it exits at any error and leaves its memory to the kernel. */
+ * input, so it exits at any error and leaves its memory to the kernel. */
 #ifndef RAFTOGRAM_PREVIEW_INTERNAL_H
 #define RAFTOGRAM_PREVIEW_INTERNAL_H
 
@@ -8,13 +8,21 @@
 #define PIXELS_MAX (UINT64_C(64) << 20)
 #define CHILD_MEMORY_BYTES (512u << 20)
 #define CHILD_CPU_S 15
+/* For a page or a thumbnail, for which somebody is waiting. */
+#define LINK_MEMORY_BYTES (384u << 20)
+#define LINK_CPU_S 2
+#define THUMBNAIL_SIDE 192
+
+/* The child's flag names it. */
+enum child_job { CHILD_IMAGE, CHILD_THUMBNAIL, CHILD_PAGE, CHILD_JOBS };
 
 /* First, before it has seen anything of the image, the child sends this. */
 struct child_greeting {
     int32_t error; /* an errno; 0: the sandbox is set up */
     char step[28]; /* that has failed */
 };
-/* The image follows. The response is a uint32_t size and the preview. 0: there is none. */
+/* The image follows, or a page's Content-Type, a 0 byte and the page. The response is a uint32_t
+ * size, and the preview or a struct card. 0: there is none. */
 struct child_request {
     uint32_t side;
     uint32_t size;
@@ -29,10 +37,15 @@ static inline uint32_t load_u32_be(const void *data)
 bool format_is_preview(struct bytes image, uint32_t side);
 
 /* child.c */
-_Noreturn void child_run(void);
+_Noreturn void child_run(enum child_job job);
+
+/* html.c. `out` is zeroed. */
+void html_read_card(struct bytes html, const char *content_type, struct card *out);
+/* title.c */
+bool title_is_obstacle(const char *title);
 
 /* sandbox.c. Returns NULL, or the step that has failed, with errno set. */
-const char *sandbox_enter(void);
+const char *sandbox_enter(unsigned cpu_s, unsigned memory_bytes);
 /* Responds that there is no preview. Async-signal-safe. */
 _Noreturn void sandbox_give_up(void);
 /* Responds likewise unless `holds`. */
@@ -68,6 +81,7 @@ struct row_source {
 void picture_fill(struct picture *picture, const struct row_source *source);
 void picture_turn_upright(struct picture *picture);
 bool picture_is_opaque(const struct picture *picture);
+void picture_put_on_white(struct picture *picture);
 
 /* color.c. A transform is NULL if its source is missing or malformed, and then changes nothing. */
 struct color_transform;
@@ -89,6 +103,7 @@ void picture_read_jpeg(struct picture *picture, struct bytes file, uint32_t side
 void picture_read_png(struct picture *picture, struct bytes file, uint32_t side);
 void picture_read_webp(struct picture *picture, struct bytes file, uint32_t side);
 struct bytes picture_write_jpeg(const struct picture *picture);
+struct bytes picture_write_thumbnail(const struct picture *picture);
 /* Writes no profile. */
 struct bytes picture_write_png(const struct picture *picture);
 

@@ -1,5 +1,6 @@
 /* Starts the child, talks to it, and ends it. Nothing that it sends after its greeting is trusted.
  */
+#include "base/ascii.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "previews/preview_internal.h"
@@ -18,11 +19,13 @@
 #define WORDS_BYTES_MAX 65536
 #define CANCEL_POLL_MS 100
 #define PROBES_MAX 3
+#define LINK_RESPONSE_BYTES_MAX (64u << 10)
 
-static char child_flag[] = "-preview-decoder";
+static char child_flags[CHILD_JOBS][24] = {"-preview-decoder", "-preview-thumbnail", "-preview-page"};
 static size_t argument_count; /* of this process, without the program's name */
 
 struct child {
+    enum child_job job;
     pid_t pid;
     int fd;
     uint64_t deadline_ns;
@@ -32,15 +35,17 @@ struct child {
 
 void preview_main(int argc, char **argv)
 {
-    if (argc == 2 && strcmp(argv[1], child_flag) == 0) {
-        child_run();
+    for (enum child_job job = 0; argc == 2 && job < CHILD_JOBS; job++) {
+        if (strcmp(argv[1], child_flags[job]) == 0) {
+            child_run(job);
+        }
     }
     argument_count = (size_t)argc - 1;
 }
 
 /* In the portable archive, /proc/self/exe is the loader. Its arguments precede ours, and the child
  * needs them too. Returns an errno. */
-static int read_command(char *text, char **words)
+static int read_command(enum child_job job, char *text, char **words)
 {
     int fd = open("/proc/self/cmdline", O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
@@ -55,19 +60,29 @@ static int read_command(char *text, char **words)
     if (count <= argument_count || count == WORDS_MAX) {
         return E2BIG;
     }
-    words[count - argument_count] = child_flag;
+    words[count - argument_count] = child_flags[job];
     words[count - argument_count + 1] = NULL;
     return 0;
 }
 
+/* In the portable archive, it says where the converters of charsets are. */
+static char *find_gconv_variable(void)
+{
+    char **variable = environ;
+    while (*variable != NULL && !ascii_has_prefix(bytes_of_text(*variable), "GCONV_PATH=")) {
+        variable++;
+    }
+    return *variable;
+}
+
 /* Returns an errno. */
-static int spawn(int fd, pid_t *pid)
+static int spawn(enum child_job job, int fd, pid_t *pid)
 {
     char text[WORDS_BYTES_MAX] = "";
     char *words[WORDS_MAX + 1] = {0};
-    char *environment[] = {NULL};
+    char *environment[] = {find_gconv_variable(), NULL};
     posix_spawn_file_actions_t actions;
-    int error = read_command(text, words);
+    int error = read_command(job, text, words);
     if (error != 0) {
         return error;
     }
@@ -90,7 +105,7 @@ static int start(struct child *child)
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
         return errno;
     }
-    int error = spawn(ends[1], &child->pid);
+    int error = spawn(child->job, ends[1], &child->pid);
     close(ends[1]);
     if (error != 0) {
         close(ends[0]);
@@ -182,14 +197,16 @@ static enum preview_outcome exchange(struct child *child, struct bytes source, u
         !receive_all(child, &size, sizeof(size))) {
         return PREVIEW_INTERRUPTED;
     }
-    if (size == 0 || size > PREVIEW_BYTES_MAX) {
+    if (size == 0 || size > (child->job == CHILD_IMAGE ? PREVIEW_BYTES_MAX : LINK_RESPONSE_BYTES_MAX)) {
         return PREVIEW_IMPOSSIBLE;
     }
     image->max_bytes = size;
     if (buf_extend(image, size) == NULL || !receive_all(child, image->data, size)) {
         return PREVIEW_INTERRUPTED;
     }
-    return format_is_preview(buf_bytes(image), side) ? PREVIEW_MADE : PREVIEW_IMPOSSIBLE;
+    const bool is_valid = child->job == CHILD_PAGE ? size == sizeof(struct card)
+                                                   : format_is_preview(buf_bytes(image), side);
+    return is_valid ? PREVIEW_MADE : PREVIEW_IMPOSSIBLE;
 }
 
 /* Returns the child's CPU time. */
@@ -230,9 +247,10 @@ static struct preview run(struct child *child, struct bytes source, uint32_t sid
     return preview;
 }
 
-struct preview preview_make(struct bytes source, uint32_t side, const struct preview_limit *limit)
+static struct preview make(enum child_job job, struct bytes source, uint32_t side,
+                           const struct preview_limit *limit)
 {
-    struct child child = {.limit = limit};
+    struct child child = {.job = job, .limit = limit};
     const struct preview preview = run(&child, source, side);
     if (child.has_died_early) {
         log_warn("previews",
@@ -241,6 +259,41 @@ struct preview preview_make(struct bytes source, uint32_t side, const struct pre
                  LOG_STR("event", "preview_start_failed"));
     }
     return preview;
+}
+
+struct preview preview_make(struct bytes source, uint32_t side, const struct preview_limit *limit)
+{
+    return make(CHILD_IMAGE, source, side, limit);
+}
+
+struct preview preview_make_thumbnail(struct bytes source, const struct preview_limit *limit)
+{
+    return make(CHILD_THUMBNAIL, source, THUMBNAIL_SIDE, limit);
+}
+
+enum preview_outcome preview_read_page(struct bytes html, const char *content_type,
+                                       const struct preview_limit *limit, struct card *out)
+{
+    SCOPED(buf) input = {};
+    buf_append(&input, content_type, strlen(content_type) + 1);
+    buf_append(&input, html.data, html.size);
+    if (buf_failed(&input)) {
+        return PREVIEW_INTERRUPTED;
+    }
+    struct preview preview = make(CHILD_PAGE, buf_bytes(&input), 0, limit);
+    if (preview.outcome != PREVIEW_MADE) {
+        return preview.outcome;
+    }
+    const struct card *sent = (const void *)preview.image.data;
+#define TAKE(field) card_set_text(out->field, sizeof(out->field), (struct bytes){sent->field, strnlen(sent->field, sizeof(sent->field))})
+    TAKE(title);
+    TAKE(description);
+    TAKE(site_name);
+    TAKE(image_url);
+    TAKE(base_url);
+#undef TAKE
+    buf_finish(&preview.image);
+    return out->title[0] != '\0' ? PREVIEW_MADE : PREVIEW_IMPOSSIBLE;
 }
 
 bool preview_probe(const struct preview_limit *limit)

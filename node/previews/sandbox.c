@@ -98,14 +98,14 @@ static bool lower_limit(int resource, rlim_t soft, rlim_t hard)
     return prlimit(0, resource, &limit, NULL) == 0;
 }
 
-static bool lower_limits(void)
+static bool lower_limits(unsigned cpu_s, unsigned memory_bytes)
 {
 #ifndef IS_SANITIZED
-    if (!lower_limit(RLIMIT_AS, CHILD_MEMORY_BYTES, CHILD_MEMORY_BYTES)) {
+    if (!lower_limit(RLIMIT_AS, memory_bytes, memory_bytes)) {
         return false;
     }
 #endif
-    return lower_limit(RLIMIT_CPU, CHILD_CPU_S, CHILD_CPU_S + 1) &&
+    return lower_limit(RLIMIT_CPU, cpu_s, cpu_s + 1) &&
            lower_limit(RLIMIT_CORE, 0, 0) && lower_limit(RLIMIT_NOFILE, 0, 0);
 }
 
@@ -149,7 +149,7 @@ static bool is_denied(int result)
     return result < 0 && errno == EPERM;
 }
 
-const char *sandbox_enter(void)
+const char *sandbox_enter(unsigned cpu_s, unsigned memory_bytes)
 {
     catch_fatal_signals();
     yield_to_node();
@@ -160,7 +160,7 @@ const char *sandbox_enter(void)
         prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) {
         return "prctl";
     }
-    if (!lower_limits()) {
+    if (!lower_limits(cpu_s, memory_bytes)) {
         return "prlimit";
     }
     if (!install_filter()) {

@@ -44,8 +44,9 @@ HARMLESS = {
     "node/daemon/reload_request.c": {"socket", "bind", "listen", "connect"},  # the Unix socket of -reload
     "node/daemon/restore.c": {"backups_open"},  # only names a series, and not with -isolated
     "node/daemon/series_guard.c": {"backups_open"},  # daemon_load_config() leaves no destination
+    "node/fetch/easy.c": {"socket"},  # for a transfer that has passed
     "node/fetch/fetch.c": {"transfer_start"},  # claims no exception
-    "node/fetch/poster.c": {"transfer_start", "socket"},  # the same; the socket is for a transfer that has passed
+    "node/fetch/poster.c": {"transfer_start"},  # the same
     "node/net/send_ring.c": {"io_uring_queue_init", "io_uring_queue_init_params"},  # sends to accepted clients
     "node/previews/process.c": {"posix_spawn"},  # itself, as a decoder without a network
     "node/previews/sandbox.c": {"socket"},  # checks that it is denied
@@ -59,7 +60,7 @@ LIBRARIES = {
     "CMOCKA", "EV_LIBRARY", "GPR_LIBRARY", "GRPC_LIBRARY", "JANSSON", "LIBARCHIVE", "LIBARGON2", "LIBCRYPTO", "LIBCURL",
     "LIBIDN2", "LIBPSL", "LIBURING", "LIBZSTD", "LMDB", "LWS", "NGHTTP2", "PROTOBUF_C", "PkgConfig", "SQLITE",
     "STEMMER_LIBRARY", "SYSTEMD", "Threads", "UTF8PROC", "XXHASH", "YAML", "LIBJPEG", "LIBPNG", "LIBWEBP", "LCMS",
-    "ZXCVBN_LIBRARY",
+    "ZXCVBN_LIBRARY", "GUMBO",
 }
 
 

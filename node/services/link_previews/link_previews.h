@@ -2,6 +2,12 @@
 #ifndef RAFTOGRAM_SERVICES_LINK_PREVIEWS_H
 #define RAFTOGRAM_SERVICES_LINK_PREVIEWS_H
 
+struct dispatch;
+struct outbound_targets;
+
 extern const struct service link_previews_service;
+
+/* Sets link_previews.allowed_hosts, and takes the reference. Any thread. */
+void link_previews_set_hosts(struct dispatch *dispatch, struct outbound_targets *hosts);
 
 #endif

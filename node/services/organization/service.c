@@ -3,6 +3,7 @@
 #include "base/hex.h"
 #include "base/text_file.h"
 #include "base/unconst.h"
+#include "chat/link_previews/setting.h"
 #include "chat/organization/organization.h"
 #include "chat/records/record_queries.h"
 #include "dispatch/command_rows.h"
@@ -27,8 +28,9 @@ static char *write_url(struct arena *arena, struct bytes version)
     return arena_printf(arena, "%s%s", version.size > 0 ? ORGANIZATION_LOGO_PATH : "", digits);
 }
 
+/* `previews` is NULL if it is not to be shown. */
 static void respond(struct work *work, const struct organization *organization,
-                    const struct links *links)
+                    const struct links *links, const struct link_previews_setting *previews)
 {
     Raftogram__V1__OrganizationResponse response = RAFTOGRAM__V1__ORGANIZATION_RESPONSE__INIT;
     response.name = arena_text(&work->arena, organization->name);
@@ -37,6 +39,10 @@ static void respond(struct work *work, const struct organization *organization,
     if (work->has_login && calls_are_available(work->dispatch)) {
         response.calls_case = RAFTOGRAM__V1__ORGANIZATION_RESPONSE__CALLS_HAS_CALLS;
         response.has_calls = true;
+    }
+    if (previews != NULL) {
+        response.previews_case = RAFTOGRAM__V1__ORGANIZATION_RESPONSE__PREVIEWS_HAS_LINK_PREVIEWS;
+        response.has_link_previews = previews->is_enabled != 0;
     }
     dispatch_finish_work(work, &response.base);
 }
@@ -76,7 +82,7 @@ static void set_applied(struct work *work)
         uint8_t memory[ACCOUNT_KEY_BYTES];
         respond(work,
                 &(struct organization){change.name, organization_version_of(change.logo, memory)},
-                &(struct links){0});
+                &(struct links){0}, NULL);
     }
 }
 
@@ -135,10 +141,17 @@ static void get_organization_read(struct work *work)
     if (rc == 0 && work->has_login) {
         rc = CHAT_READ(work->dispatch->chat, &memory, &links, links_record);
     }
+    struct link_previews_setting previews;
+    bool is_decided = false;
+    if (rc == 0 && work->has_login) {
+        rc = CHAT_FIND(work->dispatch->chat, NULL, &previews, link_previews_record);
+        is_decided = rc == 0;
+        rc = rc == ERR_NOT_FOUND ? 0 : rc;
+    }
     if (rc != 0) {
         work_finish_with_error(work, rc);
     } else {
-        respond(work, &organization, &links);
+        respond(work, &organization, &links, is_decided ? &previews : NULL);
     }
 }
 

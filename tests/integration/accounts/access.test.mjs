@@ -176,6 +176,8 @@ const TABLE = {
     ListProvisionedGroups: { right: 'users', request: {}, on: unary },
     GetProvisioningStatus: { right: 'users', request: {}, on: unary },
     GetActivity: { right: 'users', request: {}, on: unary },
+    SetLinkPreviews: { right: 'users', request: {}, on: unary },
+    PreviewLink: { right: null, request: {}, on: unary, isForGuests: false },
     SetLinks: { right: 'users', request: {}, on: unary },
     SetRetentionPolicy: { right: 'users', request: {}, on: unary },
     GetRetentionPolicy: { right: null, request: {}, on: unary },

@@ -484,7 +484,8 @@ const UNRELATED =
   BeginTotp ConfirmTotp RemoveTotp SetCommands ListCommands SetAppFeatures ListApps
   SetRetentionPolicy GetRetentionPolicy PreviewRetentionPolicy ReleaseHold
   ProvisionUser DeprovisionUser ListProvisionedUsers ProvisionGroup ListProvisionedGroups GetProvisioningStatus
-  GetActivity SetGuest SetEndUser GetEndUser SetOrganization SetLinks GetOrganization GetLogo TestCalls`.split(/\s+/);
+  GetActivity SetGuest SetEndUser GetEndUser SetOrganization SetLinks GetOrganization GetLogo TestCalls
+  SetLinkPreviews PreviewLink`.split(/\s+/);
 
 // `page`: must not mention the channel. `protocol`: serves the methods above.
 const ROUTES = {

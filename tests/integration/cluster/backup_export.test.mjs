@@ -70,6 +70,7 @@ mail: {url: "smtp://127.0.0.1:${relay.address().port}", from: chat@example.com}`
   );
   await until('the failure', async () => (await team.call(team.root, 'GetMailStatus')).failures.length > 0);
   await team.call(team.root, 'SetOrganization', { name: 'Fernwick', logo: Buffer.from(PNG, 'base64') });
+  await team.call(team.root, 'SetLinkPreviews', { isEnabled: true });
   await team.call(team.root, 'SetLinks', {
     callUrl: 'https://a.example/{id}',
     patterns: [{ prefix: 'A', url: 'https://b.example/{id}' }],

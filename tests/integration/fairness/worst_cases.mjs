@@ -227,6 +227,12 @@ const accounts = {
     await member.workspace.admin.call('SetLinks', { patterns });
     return { request: {}, check: isOver(1 / 16) };
   },
+  // Their own limits keep fetches few. The test's receiver is on a port that is not allowed.
+  async PreviewLink({ workspace }) {
+    await workspace.admin.call('SetLinkPreviews', { isEnabled: true });
+    const url = `http://127.0.0.1:${workspace.receiver.address().port}/`.padEnd(2048, 'x');
+    return { request: { url }, refusal: 'PERMISSION_DENIED', mayFail: ['PERMISSION_DENIED'] };
+  },
   async GetLogo(member) {
     await member.workspace.admin.call('SetOrganization', { logo: avatar() });
     return { request: {}, check: isOver(1 / 16) };

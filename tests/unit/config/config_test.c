@@ -196,7 +196,7 @@ static void test_unknown_keys_are_refused(void **state)
     expect_error(
         CLUSTER "rafts: {}\n",
         "c.yaml:11: rafts: unknown key; the keys here are cluster, raft, limits, "
-        "defaults, files, backups, search, webhooks, push, mail, calls, grpc, http, websocket, "
+        "defaults, files, backups, search, webhooks, link_previews, push, mail, calls, grpc, http, websocket, "
         "irc, mcp, slack, scim, tls, peer_tls, auth, audit, log");
     expect_error(CLUSTER "raft:\n  election_timeot: 1s\n",
                  "c.yaml:12: raft.election_timeot: unknown key; the keys here are "

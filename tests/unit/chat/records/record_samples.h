@@ -27,6 +27,8 @@
 #include "chat/holds/hold.h"
 #include "chat/hooks/global_hook.h"
 #include "chat/import/import.h"
+#include "chat/keywords/keywords.h"
+#include "chat/link_previews/setting.h"
 #include "chat/mail/mail.h"
 #include "chat/make_private/move.h"
 #include "chat/make_private/move_queries.h"
@@ -35,6 +37,7 @@
 #include "chat/organization/links.h"
 #include "chat/organization/organization.h"
 #include "chat/people/erasure_walk.h"
+#include "chat/profiles/profile.h"
 #include "chat/records/checker.h"
 #include "chat/records/record_queries.h"
 #include "chat/records/record_types.h"
@@ -599,6 +602,23 @@ static inline void samples_set_language(struct chat *chat, int64_t now_ms)
     samples_take(chat, &entry, now_ms);
 }
 
+static inline void samples_set_profile_and_keywords(struct chat *chat, int64_t now_ms)
+{
+    const struct bytes id = bytes_of_text("visitor");
+    struct buf entries[2] = {0};
+    profile_encode_command(&(struct profile_change){.user_id = id,
+                                                    .fields = PROFILE_TITLE,
+                                                    .profile.title = bytes_of_text("Cook")},
+                           &entries[0]);
+    samples_take(chat, &entries[0], now_ms);
+    const struct keywords_change change = {
+        .settings = {.set.user_id = id, .is_suggestion = 1},
+        .has_language = 1,
+        .words = {"lunch", sizeof("lunch")}};
+    keywords_encode_command(&change, &entries[1]);
+    samples_take(chat, &entries[1], now_ms);
+}
+
 static inline void samples_report_activity(struct chat *chat, int64_t now_ms)
 {
     struct buf report = {0};
@@ -745,6 +765,8 @@ static inline void samples_set_links(struct chat *chat, int64_t now_ms)
     links_encode_command(
         &(struct links){bytes_of_text("https://b.example/{id}"), {patterns, sizeof(patterns)}},
         &entry);
+    samples_take(chat, &entry, now_ms);
+    link_previews_encode_command(true, &entry);
     samples_take(chat, &entry, now_ms);
 }
 
@@ -1013,6 +1035,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_repeat_reaction(samples->chat, samples->now_ms);
     samples_add_emoji(samples->chat, samples->now_ms);
     samples_set_language(samples->chat, samples->now_ms);
+    samples_set_profile_and_keywords(samples->chat, samples->now_ms);
     samples_create_bot_token(samples->chat, samples->now_ms);
     samples_add_newcomer(samples->chat, samples->now_ms);
     samples_import_privately(samples->chat, samples->now_ms);
