@@ -234,7 +234,7 @@ static inline bool method_refuses_guests(const struct method_row *row)
 
 /* ---- services ---- */
 
-#define SERVICES_MAX 48
+#define SERVICES_MAX 64
 #define SERVICE_TABLES_MAX 8
 
 /* A feature, as dispatch sees it. Every function is optional, and gets the service's state. */
