@@ -117,7 +117,8 @@ static int conclude(const struct hop *hop, CURLcode code, bool *is_redirect)
         return fail(response, ERR_IO, "it is not a web page");
     }
     if (buf_failed(&response->body) || (code != CURLE_OK && !response->is_cut)) {
-        return fail(response, ERR_IO, hop->error[0] != '\0' ? hop->error : curl_easy_strerror(code));
+        return fail(response, ERR_IO,
+                    hop->error[0] != '\0' ? hop->error : curl_easy_strerror(code));
     }
     (void)snprintf(response->content_type, sizeof(response->content_type), "%s", type_of(hop));
     return 0;

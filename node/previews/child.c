@@ -74,7 +74,8 @@ void child_run(enum child_job job)
         charset_load();
     }
     struct child_greeting greeting = {0};
-    const char *failed_step = job == CHILD_IMAGE ? sandbox_enter(CHILD_CPU_S, CHILD_MEMORY_BYTES) : sandbox_enter(LINK_CPU_S, LINK_MEMORY_BYTES);
+    const char *failed_step = job == CHILD_IMAGE ? sandbox_enter(CHILD_CPU_S, CHILD_MEMORY_BYTES)
+                                                 : sandbox_enter(LINK_CPU_S, LINK_MEMORY_BYTES);
     if (failed_step != NULL) {
         greeting.error = errno;
         (void)snprintf(greeting.step, sizeof(greeting.step), "%s", failed_step);

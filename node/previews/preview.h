@@ -48,8 +48,8 @@ enum preview_format preview_format_of(struct bytes image);
 struct preview preview_make(struct bytes source, uint32_t side, const struct preview_limit *limit);
 /* The same for a picture that is stored with a message: a JPEG of about 4 kB. */
 struct preview preview_make_thumbnail(struct bytes source, const struct preview_limit *limit);
-/* Reads a page that came with this Content-Type. PREVIEW_IMPOSSIBLE: it has no title, or only stands
- * in for a page, as one for an error, a login or consent does. */
+/* Reads a page that came with this Content-Type. PREVIEW_IMPOSSIBLE: it has no title, or only
+ * stands in for a page, as one for an error, a login or consent does. */
 enum preview_outcome preview_read_page(struct bytes html, const char *content_type,
                                        const struct preview_limit *limit, struct card *out);
 /* Tests the sandbox by starting a child without an image. False: it cannot work on this machine,

@@ -21,7 +21,8 @@
 #define PROBES_MAX 3
 #define LINK_RESPONSE_BYTES_MAX (64u << 10)
 
-static char child_flags[CHILD_JOBS][24] = {"-preview-decoder", "-preview-thumbnail", "-preview-page"};
+static char child_flags[CHILD_JOBS][24] = {"-preview-decoder", "-preview-thumbnail",
+                                           "-preview-page"};
 static size_t argument_count; /* of this process, without the program's name */
 
 struct child {
@@ -197,7 +198,8 @@ static enum preview_outcome exchange(struct child *child, struct bytes source, u
         !receive_all(child, &size, sizeof(size))) {
         return PREVIEW_INTERRUPTED;
     }
-    if (size == 0 || size > (child->job == CHILD_IMAGE ? PREVIEW_BYTES_MAX : LINK_RESPONSE_BYTES_MAX)) {
+    if (size == 0 ||
+        size > (child->job == CHILD_IMAGE ? PREVIEW_BYTES_MAX : LINK_RESPONSE_BYTES_MAX)) {
         return PREVIEW_IMPOSSIBLE;
     }
     image->max_bytes = size;
@@ -285,7 +287,9 @@ enum preview_outcome preview_read_page(struct bytes html, const char *content_ty
         return preview.outcome;
     }
     const struct card *sent = (const void *)preview.image.data;
-#define TAKE(field) card_set_text(out->field, sizeof(out->field), (struct bytes){sent->field, strnlen(sent->field, sizeof(sent->field))})
+#define TAKE(field)                               \
+    card_set_text(out->field, sizeof(out->field), \
+                  (struct bytes){sent->field, strnlen(sent->field, sizeof(sent->field))})
     TAKE(title);
     TAKE(description);
     TAKE(site_name);

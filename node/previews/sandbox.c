@@ -105,8 +105,8 @@ static bool lower_limits(unsigned cpu_s, unsigned memory_bytes)
         return false;
     }
 #endif
-    return lower_limit(RLIMIT_CPU, cpu_s, cpu_s + 1) &&
-           lower_limit(RLIMIT_CORE, 0, 0) && lower_limit(RLIMIT_NOFILE, 0, 0);
+    return lower_limit(RLIMIT_CPU, cpu_s, cpu_s + 1) && lower_limit(RLIMIT_CORE, 0, 0) &&
+           lower_limit(RLIMIT_NOFILE, 0, 0);
 }
 
 static bool install_filter(void)

@@ -10,7 +10,7 @@
 #define PREVIEWS_MAX 32 /* at once; each has a thread, and holds up to 4 MiB */
 #define PREVIEWS_PER_PERSON_MAX 4
 #define PREVIEWS_PER_HOST_MAX 8
-#define PREVIEWS_PER_MINUTE 60 /* of a person, who may use them at once */
+#define PREVIEWS_PER_MINUTE 60  /* of a person, who may use them at once */
 #define PREVIEW_PEOPLE_MAX 1024 /* who have used a part of their rate */
 #define PREVIEW_DECODERS_MAX 4  /* and one for each person */
 

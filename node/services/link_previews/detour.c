@@ -6,13 +6,13 @@
 
 /* Labels of the host, and segments of the path without their extension. */
 static const char *const places[] = {
-    "login",     "logon",   "signin",    "sign_in",  "sign-in", "sso",   "authorize", "authwall",
-    "consent",   "cookies", "cookiewall", "captcha", "sorry",   "error", "404",       NULL,
+    "login",   "logon",   "signin",     "sign_in", "sign-in", "sso",   "authorize", "authwall",
+    "consent", "cookies", "cookiewall", "captcha", "sorry",   "error", "404",       NULL,
 };
 /* Parameters that say where to go afterwards. */
 static const char *const ways_back[] = {
-    "continue",     "next",         "return_to",   "returnto",    "returnurl", "return_url",
-    "redirect",     "redirect_to",  "redirect_uri", "redirect_url", "samlrequest", NULL,
+    "continue", "next",        "return_to",    "returnto",     "returnurl",   "return_url",
+    "redirect", "redirect_to", "redirect_uri", "redirect_url", "samlrequest", NULL,
 };
 
 static bool has_word(struct bytes text, const char *separators, const char *const *words)
@@ -46,8 +46,10 @@ static const char *path_of(const struct link *link)
 bool link_is_detour(const struct link *asked, const struct link *reached)
 {
     const char *path = path_of(asked);
-    const bool was_deep = strcspn(path, "?") > 1 && !ascii_has_prefix(bytes_of_text(path), "/index.");
-    const bool is_front_page = strcmp(path_of(reached), "/") == 0 &&
-                               strcmp(asked->origin.address.host, reached->origin.address.host) == 0;
+    const bool was_deep =
+        strcspn(path, "?") > 1 && !ascii_has_prefix(bytes_of_text(path), "/index.");
+    const bool is_front_page =
+        strcmp(path_of(reached), "/") == 0 &&
+        strcmp(asked->origin.address.host, reached->origin.address.host) == 0;
     return (was_deep && is_front_page) || (is_obstacle(reached->url) && !is_obstacle(asked->url));
 }

@@ -66,11 +66,12 @@ static int get(struct fetching *fetching, const struct link *link, struct link_r
 
 static bool begin_decoding(struct fetching *fetching, struct preview_limit *limit)
 {
-    const bool has_begun =
-        preview_begin_decoding(&fetching->service->admission, fetching->slot, fetching->deadline_ns);
+    const bool has_begun = preview_begin_decoding(&fetching->service->admission, fetching->slot,
+                                                  fetching->deadline_ns);
     const uint64_t begin_ns = now_ns();
     *limit = (struct preview_limit){
-        fetching->deadline_ns > begin_ns ? fetching->deadline_ns - begin_ns : 0, is_cancelled, fetching};
+        fetching->deadline_ns > begin_ns ? fetching->deadline_ns - begin_ns : 0, is_cancelled,
+        fetching};
     return has_begun;
 }
 
@@ -101,10 +102,9 @@ static bool read_page(struct fetching *fetching)
     const int rc = get(fetching, &fetching->link, request, PAGE_NS, &page);
     if (rc == ERR_ACCESS) {
         atomic_fetch_add(&fetching->service->refused, 1);
-        dispatch_status_set(&fetching->work->call->status, DISPATCH_PERMISSION_DENIED,
-                            "HOST_NOT_ALLOWED",
-                            "the link leads to %s, and its host is not in link_previews.allowed_hosts",
-                            page.error);
+        dispatch_status_set(
+            &fetching->work->call->status, DISPATCH_PERMISSION_DENIED, "HOST_NOT_ALLOWED",
+            "the link leads to %s, and its host is not in link_previews.allowed_hosts", page.error);
         return false;
     }
     if (rc != 0) {
@@ -117,15 +117,17 @@ static bool read_page(struct fetching *fetching)
     struct preview_limit limit;
     enum preview_outcome outcome = PREVIEW_TIMED_OUT;
     if (begin_decoding(fetching, &limit)) {
-        outcome = preview_read_page(buf_bytes(&page.body), page.content_type, &limit, &fetching->card);
+        outcome =
+            preview_read_page(buf_bytes(&page.body), page.content_type, &limit, &fetching->card);
         preview_end_decoding(&fetching->service->admission, fetching->slot);
     }
     if (outcome == PREVIEW_IMPOSSIBLE) {
-        return fail(fetching, "the page has no readable title, or is for an error, a login or consent");
+        return fail(fetching,
+                    "the page has no readable title, or is for an error, a login or consent");
     }
     return outcome == PREVIEW_MADE ||
            fail(fetching, outcome == PREVIEW_NO_SANDBOX ? "this node has no sandbox; see its log"
-                                                      : "the page could not be read in time");
+                                                        : "the page could not be read in time");
 }
 
 /* ---- the picture ---- */
@@ -152,8 +154,8 @@ static struct buf make_picture(struct fetching *fetching)
                                          .is_wanted = is_not_html};
     struct link link;
     SCOPED(link_response) picture = {};
-    if (!find_picture(fetching, &link) || get(fetching, &link, request, PICTURE_NS, &picture) != 0 ||
-        picture.is_cut) {
+    if (!find_picture(fetching, &link) ||
+        get(fetching, &link, request, PICTURE_NS, &picture) != 0 || picture.is_cut) {
         return (struct buf){};
     }
     const struct image image = image_describe(buf_bytes(&picture.body));
@@ -211,10 +213,10 @@ static void start(struct work *work)
     const uint64_t begin_ns = now_ns();
     const char *host = fetching->link.origin.text;
     fetching->deadline_ns = call->deadline_ns < begin_ns + TOTAL_NS + RESPONSE_NS
-                              ? call->deadline_ns - RESPONSE_NS
-                              : begin_ns + TOTAL_NS;
+                                ? call->deadline_ns - RESPONSE_NS
+                                : begin_ns + TOTAL_NS;
     fetching->slot = preview_admit(&fetching->service->admission, dispatch_owner_of(&call->caller),
-                                 table_hash(host, strlen(host)), begin_ns, &call->status);
+                                   table_hash(host, strlen(host)), begin_ns, &call->status);
     if (fetching->slot == NULL) {
         dispatch_finish_work(work, NULL);
     } else if (dispatch_run_apart(work->dispatch, run, fetching) != 0) {
@@ -239,7 +241,7 @@ static void read_setting(struct work *work)
 }
 
 const struct method_row preview_link_methods[] = {
-    METHOD(PREVIEW_LINK, "PreviewLink", ANY_CALLER, METHOD_NO_GUESTS | METHOD_CANCELLABLE, work_prepare_read,
-           work_finish_with_outcome, read_setting),
+    METHOD(PREVIEW_LINK, "PreviewLink", ANY_CALLER, METHOD_NO_GUESTS | METHOD_CANCELLABLE,
+           work_prepare_read, work_finish_with_outcome, read_setting),
     {0},
 };

@@ -71,7 +71,8 @@ static const struct metric metric_rows[] = {
 static void read_metrics(void *state, void *figures)
 {
     const struct link_previews *self = state;
-    *(struct counts *)figures = (struct counts){self->running, self->made, self->refused, self->failed};
+    *(struct counts *)figures =
+        (struct counts){self->running, self->made, self->refused, self->failed};
 }
 
 /* ---- lifetime ---- */
@@ -91,11 +92,12 @@ static int start(struct dispatch *dispatch, void *state)
     self->dispatch = dispatch;
     preview_admission_init(&self->admission);
     pthread_mutex_init(&self->hosts_lock, NULL);
-    self->metrics = (struct metric_source){.rows = metric_rows,
-                                           .row_count = sizeof(metric_rows) / sizeof(metric_rows[0]),
-                                           .size = sizeof(struct counts),
-                                           .read = read_metrics,
-                                           .context = self};
+    self->metrics =
+        (struct metric_source){.rows = metric_rows,
+                               .row_count = sizeof(metric_rows) / sizeof(metric_rows[0]),
+                               .size = sizeof(struct counts),
+                               .read = read_metrics,
+                               .context = self};
     dispatch_add_metrics(dispatch, &self->metrics);
     return 0;
 }

@@ -42,7 +42,10 @@ export class Site {
 
   /** @param {string | Buffer} body @param {Record<string, string>} [headers] @param {string} [path] */
   page(body, headers, path) {
-    return this.handle((_, response) => response.writeHead(200, { 'content-type': 'text/html', ...headers }).end(body), path);
+    return this.handle(
+      (_, response) => response.writeHead(200, { 'content-type': 'text/html', ...headers }).end(body),
+      path,
+    );
   }
 
   /** @param {string} location */

@@ -61,7 +61,8 @@ test('guests and end users have no previews', async () => {
   await call('root', 'SetGuest', { userId: 'gus', isGuest: true });
   const before = site.connections;
   const url = site.page('<title>Hello</title>');
-  for (const who of ['gus', bearer(endUserToken(team, 'customer'))]) assert.equal(await outcomeOf(preview(url, who)), FORBIDDEN);
+  for (const who of ['gus', bearer(endUserToken(team, 'customer'))])
+    assert.equal(await outcomeOf(preview(url, who)), FORBIDDEN);
   assert.equal(site.connections, before);
 });
 
@@ -86,7 +87,10 @@ test('a card has the texts of Open Graph, a small picture, and the URL as it was
   assert.deepEqual(sizeOf(bytes), [192, 101]);
   assert.ok(bytes.length <= 4096, `${bytes.length} bytes`);
   assert.equal(await made(), before + 1);
-  for (const { headers } of site.requests) assert.deepEqual(Object.keys(headers).sort(), ['accept', 'accept-encoding', 'host', 'user-agent']);
+  const linkPreviews = [{ ...texts, image }];
+  await call('ann', 'SendMessage', { channelId: 'a', payload: Buffer.from(url).toString('base64'), linkPreviews });
+  for (const { headers } of site.requests)
+    assert.deepEqual(Object.keys(headers).sort(), ['accept', 'accept-encoding', 'host', 'user-agent']);
 });
 
 test('without Open Graph the title counts, but not one in a drawing, a script, a template or a comment', async () => {
@@ -100,11 +104,15 @@ test('without Open Graph the title counts, but not one in a drawing, a script, a
 test('long texts are cut between characters', async () => {
   const long = `x${'😀'.repeat(200)}`;
   const { title, description, siteName } = await cardOf(openGraph({ title: long, description: long, site_name: long }));
-  assert.deepEqual([title, description, siteName], [74, 124, 24].map((count) => `x${'😀'.repeat(count)}…`));
+  assert.deepEqual(
+    [title, description, siteName],
+    [74, 124, 24].map((count) => `x${'😀'.repeat(count)}…`),
+  );
 });
 
 test('the charset comes from a mark, the header or the page', async () => {
-  const page = (head, hex) => Buffer.concat([Buffer.from(`${head}<title>`), Buffer.from(hex, 'hex'), Buffer.from('</title>')]);
+  const page = (head, hex) =>
+    Buffer.concat([Buffer.from(`${head}<title>`), Buffer.from(hex, 'hex'), Buffer.from('</title>')]);
   const typed = (charset) => ({ 'content-type': `text/html; charset=${charset}` });
   for (const [title, body, headers] of [
     ['Мир', page('<meta charset=utf-8>', 'cce8f0'), typed('"Windows-1251"')],
@@ -119,7 +127,8 @@ test('the charset comes from a mark, the header or the page', async () => {
   ]) {
     assert.equal(await titleOf(body, headers), title);
   }
-  for (const charset of ['utf-8', 'unknown']) assert.equal(await outcomeOf(cardOf(page('', '41e9'), typed(charset))), NONE);
+  for (const charset of ['utf-8', 'unknown'])
+    assert.equal(await outcomeOf(cardOf(page('', '41e9'), typed(charset))), NONE);
 });
 
 test('errors, logins, consent forms and checks for bots have no card', async () => {
@@ -145,7 +154,10 @@ test('errors, logins, consent forms and checks for bots have no card', async () 
   for (const title of ['Why login is hard', 'Access denied: a history', 'Error handling - Docs']) {
     assert.equal(await titleOf(`${openGraph({ title })}<input type=password>`), title);
   }
-  assert.equal(await titleOf(`${shop}<noscript><meta http-equiv=refresh content="0; url=/plain"></noscript>`), 'Our shop');
+  assert.equal(
+    await titleOf(`${shop}<noscript><meta http-equiv=refresh content="0; url=/plain"></noscript>`),
+    'Our shop',
+  );
 });
 
 test('a card goes without a picture that is missing, broken, tiny or too large', async () => {
@@ -160,7 +172,11 @@ test('a card goes without a picture that is missing, broken, tiny or too large',
     const card = await cardOf(openGraph({ title: 'Hello', image }));
     assert.deepEqual([card.title, card.image], ['Hello', ''], image);
   }
-  site.page(png(20, 30, () => repeat(20, [0, 0, 0, 0])), { 'content-type': 'binary/octet-stream' }, '/static/%C3%BC.png');
+  site.page(
+    png(20, 30, () => repeat(20, [0, 0, 0, 0])),
+    { 'content-type': 'binary/octet-stream' },
+    '/static/%C3%BC.png',
+  );
   const { image } = await cardOf(`<base href="/static/">${openGraph({ title: 'Hello', image: 'ü.png' })}`);
   assert.deepEqual(sizeOf(Buffer.from(image, 'base64')), [20, 30]);
 });

@@ -2,7 +2,7 @@
 // Long: it needs a network namespace for the ports 80 and 443, and waits for a timeout.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { after, test } from 'node:test';
+import { after, before, test } from 'node:test';
 import { Team, outcomeOf } from '../lib/accounts.mjs';
 import { Authority } from '../lib/certificates.mjs';
 import { until } from '../lib/cluster.mjs';
@@ -35,8 +35,10 @@ if (isInLoopback(import.meta.url, 'the hosts of link previews', true)) {
     for (const each of [site, secure, misnamed, proxy, ...forbidden]) each.close();
     await team.destroy();
   });
-  await team.start();
-  await team.call(team.root, 'SetLinkPreviews', { isEnabled: true });
+  before(async () => {
+    await team.start();
+    await team.call(team.root, 'SetLinkPreviews', { isEnabled: true });
+  });
   const preview = async (url) => (await team.connect(node, team.root, 'PreviewLink', { url })).preview;
 
   test('an inner address gets no connection: not directly, not after a redirect, and not for a picture', async () => {
@@ -49,7 +51,10 @@ if (isInLoopback(import.meta.url, 'the hosts of link previews', true)) {
         assert.deepEqual([card.title, card.image], ['Hello', '']);
       }
     }
-    assert.deepEqual(forbidden.map(({ connections }) => connections), [0, 0, 0, 0]);
+    assert.deepEqual(
+      forbidden.map(({ connections }) => connections),
+      [0, 0, 0, 0],
+    );
   });
 
   test('HTTPS needs a valid certificate, and no proxy is used', async () => {
@@ -60,7 +65,9 @@ if (isInLoopback(import.meta.url, 'the hosts of link previews', true)) {
   });
 
   test('a site that never ends and a page that is too deep fail, and the next preview works', async () => {
-    const endless = site.handle((_, response) => response.writeHead(200, { 'content-type': 'text/html' }).write('<title>A</title>'));
+    const endless = site.handle((_, response) =>
+      response.writeHead(200, { 'content-type': 'text/html' }).write('<title>A</title>'),
+    );
     await Promise.all([
       assert.rejects(preview(endless), /too slow/),
       assert.rejects(preview(site.page(`<title>A</title>${'<div>'.repeat(200000)}`)), /has no preview/),
@@ -71,7 +78,7 @@ if (isInLoopback(import.meta.url, 'the hosts of link previews', true)) {
   test('a reload changes the allowed hosts, and a shutdown does not wait for a site', async () => {
     const [inner] = forbidden;
     writeFileSync(node.configPath, readFileSync(node.configPath, 'utf8').replace(hosts, 'localhost'));
-    node.process.kill('SIGHUP');
+    node.process.signal('SIGHUP');
     await node.process.event('reloaded');
     assert.equal(await outcomeOf(preview(site.page('<title>A</title>'))), REFUSED);
     inner.handle(() => {}, '/slow');

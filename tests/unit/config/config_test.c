@@ -193,11 +193,11 @@ static void test_aliases_stand_for_what_they_name(void **state)
 
 static void test_unknown_keys_are_refused(void **state)
 {
-    expect_error(
-        CLUSTER "rafts: {}\n",
-        "c.yaml:11: rafts: unknown key; the keys here are cluster, raft, limits, "
-        "defaults, files, backups, search, webhooks, link_previews, push, mail, calls, grpc, http, websocket, "
-        "irc, mcp, slack, scim, tls, peer_tls, auth, audit, log");
+    expect_error(CLUSTER "rafts: {}\n",
+                 "c.yaml:11: rafts: unknown key; the keys here are cluster, raft, limits, "
+                 "defaults, files, backups, search, webhooks, link_previews, push, mail, calls, "
+                 "grpc, http, websocket, "
+                 "irc, mcp, slack, scim, tls, peer_tls, auth, audit, log");
     expect_error(CLUSTER "raft:\n  election_timeot: 1s\n",
                  "c.yaml:12: raft.election_timeot: unknown key; the keys here are "
                  "election_timeout, heartbeat_interval, max_clock_offset, snapshot_interval, "

@@ -17,7 +17,8 @@
 
 static _Noreturn void echo(void)
 {
-    const struct child_greeting greeting = {.error = sandbox_enter(CHILD_CPU_S, CHILD_MEMORY_BYTES) != NULL};
+    const struct child_greeting greeting = {
+        .error = sandbox_enter(CHILD_CPU_S, CHILD_MEMORY_BYTES) != NULL};
     struct child_request request;
     char byte;
     require(write(STDOUT_FILENO, &greeting, sizeof(greeting)) > 0);

@@ -111,7 +111,8 @@ static void test_a_person_has_one_decoder(void **state)
     assert_false(preview_begin_decoding(&admission, second, 0));
     for (uint32_t count = 2; count <= PREVIEW_DECODERS_MAX + 1; count++) {
         struct preview_slot *other = preview_admit(&admission, count, 1, 1, &status);
-        assert_int_equal(preview_begin_decoding(&admission, other, 0), count <= PREVIEW_DECODERS_MAX);
+        assert_int_equal(preview_begin_decoding(&admission, other, 0),
+                         count <= PREVIEW_DECODERS_MAX);
     }
     preview_end_decoding(&admission, first);
     assert_true(preview_begin_decoding(&admission, second, 0));
