@@ -32,8 +32,7 @@ func standing(all iter.Seq2[Message, error]) iter.Seq2[Message, error] {
 	}
 }
 
-// applyEdits gives the messages of one page the payloads, mentions, buttons, layouts and metadata of their latest
-// edits.
+// applyEdits gives the messages of one page the content of their latest edits.
 func (c *Client) applyEdits(ctx context.Context, messages []Message) error {
 	request := &pb.ReadRelatedRequest{}
 	for _, message := range messages {
@@ -61,7 +60,7 @@ func (c *Client) applyEdits(ctx context.Context, messages []Message) error {
 
 func (m *Message) apply(edit *pb.StoredMessage) {
 	m.Payload, m.Mentioned, m.Editor = edit.Payload, edit.GetMentioned(), cmp.Or(edit.GetSenderId(), edit.AuthorId)
-	m.Buttons, m.Layout, m.Streaming = edit.Buttons, edit.GetLayout(), false
+	m.Buttons, m.Layout, m.LinkPreviews, m.Streaming = edit.Buttons, edit.GetLayout(), edit.LinkPreviews, false
 	if len(edit.Metadata) > 0 {
 		m.Metadata = edit.Metadata
 	}

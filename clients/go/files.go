@@ -25,6 +25,19 @@ type File = pb.File
 // again, which needs an [io.Seeker] once more than 4 MiB have been read. It gives up after the client's timeout without
 // progress. A failed upload may leave an unattached copy, which expires.
 func (c *Client) Upload(ctx context.Context, channel, name, contentType string, content io.Reader) (*File, error) {
+	return c.UploadWith(ctx, NewFile{Channel: channel, Name: name, ContentType: contentType}, content)
+}
+
+// NewFile describes a file for [Client.UploadWith].
+type NewFile struct {
+	Channel     string
+	Name        string
+	ContentType string
+	DurationMs  uint32 // of a recording, such as a voice message
+}
+
+// UploadWith is like [Client.Upload], for a file with more, such as DurationMs.
+func (c *Client) UploadWith(ctx context.Context, described NewFile, content io.Reader) (*File, error) {
 	ctx, release := c.bind(ctx)
 	defer release(nil)
 	source, err := newSource(content)
@@ -38,7 +51,10 @@ func (c *Client) Upload(ctx context.Context, channel, name, contentType string, 
 		if e != nil {
 			return nil, e.withOutcome(isUnknown)
 		}
-		first := &pb.UploadFileRequest{ChannelId: channel, Name: name, ContentType: contentType, Size: source.size}
+		first := &pb.UploadFileRequest{
+			ChannelId: described.Channel, Name: described.Name, ContentType: described.ContentType,
+			DurationMs: described.DurationMs, Size: source.size,
+		}
 		file, err := upload(a, first, source)
 		if err == nil || source.err != nil {
 			a.end()

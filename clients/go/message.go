@@ -25,6 +25,9 @@ type Mentioned = pb.Mentioned
 // Button is a button of a bot's message.
 type Button = pb.Button
 
+// LinkPreview is the card of a URL in a message's text.
+type LinkPreview = pb.LinkPreview
+
 // The styles of buttons.
 const (
 	ButtonPlain   = pb.Button_PLAIN
@@ -58,6 +61,8 @@ type Outgoing struct {
 	Streaming    bool      // it begins an answer for [Client.StreamAnswer]
 
 	Metadata map[string]string // your application's own data; an edit without it keeps the earlier one
+
+	LinkPreviews []*LinkPreview // at most 3; an edit replaces them all
 }
 
 // Message is a stored message.
@@ -95,6 +100,8 @@ type Message struct {
 	StreamEnd    bool         // this edit has the final text of a streamed answer, and does not count as editing it
 
 	Metadata map[string]string // where Payload is the current text, that of the latest edit that has any
+
+	LinkPreviews []*LinkPreview // where Payload is the current text, those of the latest edit
 }
 
 // Text returns the payload as a string.
@@ -109,7 +116,7 @@ func messageOf(channel string, m *pb.StoredMessage) Message {
 		ThreadOnly: m.GetIsThreadOnly(), Imported: m.GetIsImported(), Buttons: m.GetButtons(),
 		Interaction: m.GetInteraction(), AboutChannel: m.GetAboutChannelId(), AboutThread: m.GetAboutThreadSequence(),
 		Layout: m.GetLayout(), Streaming: m.GetIsStreaming(), StreamEnd: m.GetIsStreamEnd(),
-		Rewritten: m.GetIsRewritten(), Metadata: m.GetMetadata(),
+		Rewritten: m.GetIsRewritten(), Metadata: m.GetMetadata(), LinkPreviews: m.GetLinkPreviews(),
 	}
 }
 

@@ -54,13 +54,21 @@ func (c *Client) send(ctx context.Context, message Outgoing, clusterID string) *
 	for _, button := range message.Buttons {
 		p.request.Buttons = append(p.request.Buttons, cmp.Or(proto.CloneOf(button), &Button{}))
 	}
+	for _, preview := range message.LinkPreviews {
+		p.request.LinkPreviews = append(p.request.LinkPreviews, cmp.Or(proto.CloneOf(preview), &LinkPreview{}))
+	}
 	p.size = proto.Size(p.request)
 	// Either mistake would break the stream, and leave the outcome of other messages unknown.
 	isMalformed := func(text string) bool { return !utf8.ValidString(text) }
 	isMalformedButton := func(b *Button) bool {
 		return isMalformed(b.ActionId) || isMalformed(b.Label) || isMalformed(b.Value)
 	}
+	isMalformedPreview := func(l *LinkPreview) bool {
+		return slices.ContainsFunc([]string{l.Url, l.Title, l.Description, l.SiteName}, isMalformed)
+	}
 	switch {
+	case slices.ContainsFunc(p.request.LinkPreviews, isMalformedPreview):
+		p.fail(invalid("the texts of a link preview must be UTF-8").because("INVALID_FIELD"))
 	case slices.ContainsFunc(p.request.Buttons, isMalformedButton):
 		p.fail(invalid("the action id, the label and the value of a button must be UTF-8").because("INVALID_FIELD"))
 	case hasMalformedEntry(message.Metadata):

@@ -15,6 +15,7 @@
 #include "cluster/backup_hooks.h"
 #include "cluster/backup_names.h"
 #include "cluster/backup_records.h"
+#include "link_previews/card_rows.h"
 #include "messages/message_output.h"
 #include "raftogram/v1/messaging.pb-c.h"
 #include "json/json.h"
@@ -238,6 +239,7 @@ static int export_message(void *context, const struct store_channel *channel,
     struct extras_memory extras;
     describe_extras(message, &extras, &row);
     metadata_map_set(&arena, &row.base, message_extras_metadata(message_extras(message)));
+    card_rows_set(&arena, &row.base, message_extras_link_previews(message_extras(message)));
     message_output_json(&row, buf_text(&exporting->before));
     rc = backup_files_export_objects(exporting->store, exporting->read, message_files(message),
                                      &exporting->bucket);

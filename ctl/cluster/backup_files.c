@@ -36,6 +36,10 @@ size_t backup_files_describe(struct bytes list, struct backup_file_rows *out)
         row->message.name = copy_text(row->name, file.name);
         row->message.content_type = copy_text(row->content_type, file.content_type);
         row->message.size = file.size_bytes;
+        if (file.duration_ms != 0) {
+            row->message.recording_case = RAFTOGRAM__V1__FILE__RECORDING_DURATION_MS;
+            row->message.duration_ms = file.duration_ms;
+        }
         out->messages[count++] = &row->message;
     }
     return count;

@@ -23,6 +23,7 @@ static const char active_extensions[] =
     " xul rdf rss atom hta chm js jse mjs vbs vbe wsf wsh bat cmd com exe scr pif cpl msc msi reg"
     " ps1 lnk url scf jar jnlp command terminal webloc inetloc fileloc desktop ";
 static const char image_extensions[] = " png jpg jpeg gif webp ";
+static const char audio_extensions[] = " m4a mp3 aac oga ogg opus weba wav flac ";
 
 static bool has_extension(const char *name, const char *list)
 {
@@ -98,6 +99,11 @@ static void add_present(struct html_page *page, const struct message_file *file,
     char whole_path[PATH_MAX];
     (void)snprintf(whole_path, sizeof(whole_path), "%s/%s", path, buf_text(&name));
     export_sums_list(page->source, whole_path, file->sha256);
+    if (file->duration_ms != 0 || has_extension(buf_text(&name), audio_extensions)) {
+        buf_append_text(&page->text, "<audio controls preload=\"none\" src=");
+        append_address(page, path, &name);
+        buf_append_text(&page->text, "></audio>");
+    }
     buf_append_text(&page->text, "<a href=");
     append_address(page, path, &name);
     buf_append_byte(&page->text, '>');
@@ -127,5 +133,11 @@ void html_file_add(struct html_page *page, const struct message_file *file)
                                          ? " <strong>This file was deleted.</strong>"
                                          : " <strong>This file is missing here.</strong>");
     }
-    buf_printf(&page->text, " <small>(file, %s)</small></p>", size);
+    if (file->duration_ms == 0) {
+        buf_printf(&page->text, " <small>(file, %s)</small></p>", size);
+        return;
+    }
+    const unsigned seconds = (unsigned)((file->duration_ms + UINT64_C(500)) / 1000);
+    buf_printf(&page->text, " <small>(recording, %u:%02u, %s)</small></p>", seconds / 60,
+               seconds % 60, size);
 }

@@ -5,6 +5,7 @@
 #include "base/utf8.h"
 #include "chat/accounts/account.h"
 #include "chat/metadata/metadata.h"
+#include "export/html_cards.h"
 #include "export/html_file.h"
 #include "store/message_extras.h"
 
@@ -77,6 +78,7 @@ static void append_text(const struct writer *writer, const struct message *row)
     buf_append_text(writer->out, "<p class=\"text\">");
     append_payload(writer, row);
     buf_append_text(writer->out, "</p>");
+    html_cards_append(writer->page, message_extras_link_previews(message_extras(row)));
     html_message_append_metadata(writer->page, message_extras_metadata(message_extras(row)));
 }
 

@@ -12,9 +12,9 @@
 
 #define COLLECTED_BYTES_MAX (256u << 10)
 /* Not every browser counts a neighboring file as 'self'. */
-#define POLICY                                                                            \
-    "default-src 'none'; style-src 'self' file:; img-src 'self' file:; base-uri 'none'; " \
-    "form-action 'none'"
+#define POLICY                                                                 \
+    "default-src 'none'; style-src 'self' file:; img-src 'self' file: data:; " \
+    "media-src 'self' file:; base-uri 'none'; form-action 'none'"
 
 const char html_style[] =
     ":root { color-scheme: light dark; --line: #8886; --alert: #b3261e; }\n"
@@ -37,6 +37,10 @@ const char html_style[] =
     ".version { border-inline-start-style: dotted; }\n"
     ".deleted { border: 1px solid var(--alert); padding: .4rem .6rem; }\n"
     "strong { color: var(--alert); }\n"
+    ".card { border: 1px solid var(--line); border-radius: .4rem; padding: .4rem .6rem;\n"
+    "  margin-block: .3rem; max-width: 30rem; }\n"
+    ".card .title { font-weight: bold; }\n"
+    "audio { display: block; max-width: 100%; }\n"
     "img { display: block; max-width: min(100%, 24rem); max-height: 18rem; }\n";
 
 bool html_page_check(struct html_page *page, bool is_ok)

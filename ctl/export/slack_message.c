@@ -6,7 +6,9 @@
 
 #include "base/base64.h"
 #include "base/hex.h"
+#include "base/image.h"
 #include "chat/accounts/account.h"
+#include "chat/link_previews/cards.h"
 #include "chat/metadata/metadata.h"
 #include "export/files.h"
 #include "export/names.h"
@@ -117,7 +119,35 @@ void slack_export_append_metadata(struct slack_export *slack, struct bytes metad
     buf_append_text(out, count > 0 ? "}" : "");
 }
 
-static void append_payload(struct slack_export *slack, const struct message *row)
+/* As Slack writes an unfurled link, but with the image inline. */
+static void append_cards(struct buf *out, const char *member, struct bytes list)
+{
+    size_t count = 0;
+    for (struct link_card card; link_cards_next(&list, &card); count++) {
+        if (count == 0) {
+            buf_printf(out, ",\"%s\":[", member);
+        }
+        const char *const texts[][2] = {
+            {"from_url", card.url}, {"original_url", card.url}, {"title_link", card.url},
+            {"title", card.title},  {"text", card.description}, {"service_name", card.site_name}};
+        buf_printf(out, "%s{\"id\":%zu", count > 0 ? "," : "", count + 1);
+        for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+            buf_printf(out, ",\"%s\":", texts[i][0]);
+            json_append_string(out, bytes_of_text(texts[i][1]));
+        }
+        const char *type = image_describe(card.image).content_type;
+        if (type != NULL) {
+            buf_printf(out, ",\"thumb_url\":\"data:%s;base64,", type);
+            base64_append(out, card.image, BASE64_PADDED);
+            buf_append_byte(out, '"');
+        }
+        buf_append_byte(out, '}');
+    }
+    buf_append_text(out, count > 0 ? "]" : "");
+}
+
+/* `is_removed`: the member `attachments` will say so. */
+static void append_payload(struct slack_export *slack, const struct message *row, bool is_removed)
 {
     struct buf *out = &slack->zip.text;
     buf_reset(&slack->markup);
@@ -129,14 +159,17 @@ static void append_payload(struct slack_export *slack, const struct message *row
     (void)export_source_has_memory(slack->source, !buf_failed(&slack->markup));
     buf_append_text(out, ",\"text\":");
     slack_export_append_text(slack, buf_bytes(&slack->markup));
+    append_cards(out, is_removed ? "deleted_attachments" : "attachments",
+                 message_extras_link_previews(message_extras(row)));
     slack_export_append_metadata(slack, message_extras_metadata(message_extras(row)));
 }
 
-static void append_payload_of(struct slack_export *slack, const struct timeline_entry *entry)
+static void append_payload_of(struct slack_export *slack, const struct timeline_entry *entry,
+                              bool is_removed)
 {
     struct message *row = timeline_read(slack->timeline, entry);
     if (row != NULL) {
-        append_payload(slack, row);
+        append_payload(slack, row, is_removed);
     }
     message_unref(row);
 }
@@ -265,6 +298,9 @@ static void append_files(struct slack_export *slack, struct bytes list)
         json_append_string(out, file.name);
         buf_append_text(out, ",\"mimetype\":");
         json_append_string(out, file.content_type);
+        if (file.duration_ms != 0) {
+            buf_printf(out, ",\"duration_ms\":%" PRIu32, file.duration_ms);
+        }
         if (state == EXPORT_FILE_PRESENT) {
             buf_reset(&slack->markup);
             slack_export_append_file_path(&file, &slack->markup);
@@ -308,7 +344,7 @@ static void append_version(struct slack_export *slack, const struct timeline_ent
         buf_append_text(out, ",\"is_streamed\":true,\"text\":");
         slack_export_append_text(slack, *streamed);
     } else {
-        append_payload_of(slack, version);
+        append_payload_of(slack, version, false);
     }
     buf_append_byte(out, '}');
     zip_writer_drain(&slack->zip);
@@ -344,12 +380,12 @@ static void append_texts(struct slack_export *slack, const struct timeline_entry
     struct buf *out = &slack->zip.text;
     const struct timeline_entry *current = timeline_current(slack->timeline, entry);
     if (current != entry) {
-        append_payload_of(slack, current);
+        append_payload_of(slack, current, timeline_is_removed(entry));
         buf_append_text(out, ",\"edited\":{");
         append_origin(slack, current);
         buf_append_byte(out, '}');
     } else if (row != NULL) {
-        append_payload(slack, row);
+        append_payload(slack, row, timeline_is_removed(entry));
     } else {
         buf_append_text(out, ",\"text\":\"This message was deleted.\"");
     }

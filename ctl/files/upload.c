@@ -53,6 +53,7 @@ static int pack_request(void *context, bool is_first, struct buf *out, bool *is_
         request.content_type =
             field_of_text(content_type_of(upload->name, upload->claimed_type, start));
         request.size = upload->size;
+        request.duration_ms = upload->duration_ms;
         request.is_import = upload->is_import;
     }
     json_pack_protobuf(&request.base, out);

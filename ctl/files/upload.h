@@ -15,6 +15,7 @@ struct upload {
     const char *claimed_type; /* by another system; may be NULL */
     int fd;                   /* is read from its start, also more than once */
     uint64_t size;
+    uint32_t duration_ms; /* 0: it is no recording */
     bool is_import;
     struct progress *progress; /* may be NULL */
     struct answer *refusal;    /* as in struct cluster_call */

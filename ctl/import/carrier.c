@@ -377,6 +377,7 @@ static int upload(struct carrier *carrier, const char *channel_id, const struct 
         .claimed_type = file->content_type,
         .fd = carrier->fd,
         .size = size,
+        .duration_ms = file->duration_ms,
         .is_import = true,
         .refusal = &refusal,
     };

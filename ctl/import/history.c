@@ -26,6 +26,7 @@
 #include "import/links.h"
 #include "import/parts.h"
 #include "import/preview.h"
+#include "link_previews/card_rows.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -267,6 +268,9 @@ static int add_part(struct history *history, struct walk *walk, struct reacted *
     if (reacted != NULL && !is_repeat) {
         part.is_pinned = message->is_pinned;
         metadata_map_set(&arena, &part.base, message->metadata);
+        if (walk->count == 1) { /* a part of a text may lack their URLs */
+            card_rows_set(&arena, &part.base, message->link_previews);
+        }
         kind = is_reply ? PART_REPLY : PART_MESSAGE;
     }
     return batches_add(history->batches, history->conversation, &part, kind);

@@ -93,6 +93,7 @@ struct source_file {
     const char *path;         /* only for export_file_open(); set if the export has the file */
     const char *url;          /* unchecked, and may contain a secret: never store or print it */
     const char *link;         /* for a document of another service: a line of markup, to show */
+    uint32_t duration_ms;     /* of a recording in a backup */
     uint64_t size_bytes;      /* exact with a path; else as the source claims, or 0 */
 };
 
@@ -122,7 +123,8 @@ struct source_message {
     /* In the web UI's markup, of any length; from a backup, any bytes. Empty only with files or
      * metadata. */
     struct bytes text;
-    struct bytes metadata; /* from a backup: chat/metadata/metadata.h */
+    struct bytes metadata;      /* from a backup: chat/metadata/metadata.h */
+    struct bytes link_previews; /* from a backup: chat/link_previews/cards.h */
     /* For ImportedMessage.mentioned: distinct, at most SOURCE_MENTIONS_MAX. The text has "@" and
      * the id from source_names for each. Any other "@name", also "@channel", is only text. */
     const struct source_person *const *mentions;

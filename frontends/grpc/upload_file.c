@@ -80,6 +80,7 @@ static int open_upload(struct upload_call *self, const Raftogram__V1__UploadFile
                                               .name = bytes_of_text(first->name),
                                               .content_type = bytes_of_text(first->content_type),
                                               .size = first->size,
+                                              .duration_ms = first->duration_ms,
                                               .is_import = first->is_import};
     self->upload = (struct upload){.events = &events, .port = port, .loop = net_port_loop(port, 0)};
     int rc = upload_open(&self->upload, call->frontend->dispatch, &call->caller, &head, status);

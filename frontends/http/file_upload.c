@@ -1,6 +1,7 @@
 /* POST /v1/files: passes the body, or the file in its form, on as it arrives. */
 #include "base/ascii.h"
 #include "base/clock.h"
+#include "base/decimal.h"
 #include "base/memory.h"
 #include "common/exchange.h"
 #include "common/upload.h"
@@ -33,6 +34,7 @@ struct file_upload {
     const struct dispatch_upload_head *announced; /* NULL: the request describes the file */
     void (*done)(const struct dispatch_upload_head *announced);
     file_upload_describe *describe; /* NULL: the request has the whole file */
+    uint32_t duration_ms;
     bool was_opened;
 };
 
@@ -175,7 +177,8 @@ static size_t read_form(struct file_upload *self, struct bytes data)
         const struct dispatch_upload_head head = {
             .channel_id = buf_bytes(&form->channel_id),
             .name = form->name.size > 0 ? buf_bytes(&form->name) : bytes_of_text(parser->name),
-            .content_type = bytes_of_text(parser->type)};
+            .content_type = bytes_of_text(parser->type),
+            .duration_ms = self->duration_ms};
         if (open_upload(self, &head, &form->refusal)) {
             http1_defer(&self->session->http, &self->responder, NET_NEVER);
             data = (struct bytes){(const char *)data.data + taken, data.size - taken};
@@ -253,6 +256,18 @@ static bool read_argument(const struct http_head *head, const char *name, struct
     return false;
 }
 
+bool file_upload_read_duration(struct bytes text, uint32_t *out, struct dispatch_status *status)
+{
+    uint64_t duration_ms = 0;
+    if (text.size > 0 && !decimal_parse(text, UINT32_MAX, &duration_ms)) {
+        dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
+                            "durationMs must be a whole number from 0 to %" PRIu32, UINT32_MAX);
+        return false;
+    }
+    *out = (uint32_t)duration_ms;
+    return true;
+}
+
 /* These return false with `status`. */
 static bool begin_plain(struct file_upload *self, const struct http_head *head,
                         struct dispatch_status *status)
@@ -263,7 +278,8 @@ static bool begin_plain(struct file_upload *self, const struct http_head *head,
         const struct dispatch_upload_head file = {.channel_id = buf_bytes(&channel_id),
                                                   .name = buf_bytes(&name),
                                                   .content_type = head->content_type,
-                                                  .size = head->body_size};
+                                                  .size = head->body_size,
+                                                  .duration_ms = self->duration_ms};
         if (open_upload(self, &file, status)) {
             http1_read_body(&self->session->http, &self->responder);
         }
@@ -344,8 +360,11 @@ bool file_upload_serve_announced(struct session *session, const struct dispatch_
     }
     self->announced = file;
     self->done = done;
-    bool has_begun = http_form_is_type(head->content_type) ? begin_form(self, head, &status)
-                                                           : begin_plain(self, head, &status);
+    struct bytes duration = {0};
+    (void)http_find_argument(head->query, "durationMs", &duration);
+    bool has_begun = file_upload_read_duration(duration, &self->duration_ms, &status) &&
+                     (http_form_is_type(head->content_type) ? begin_form(self, head, &status)
+                                                            : begin_plain(self, head, &status));
     if (!has_begun) {
         destroy(self);
         refuse(&status, answer);

@@ -22,6 +22,9 @@ bool avatar_serve(const struct request *request, const char *rest, struct answer
 bool emoji_serve(const struct request *request, const char *rest, struct answer *answer);
 bool logo_serve(const struct request *request, const char *version, struct answer *answer);
 bool file_upload_serve(const struct request *request, struct answer *answer);
+struct dispatch_status;
+/* Reads the value of durationMs; 0 if it is empty. False: it is invalid, and `status` says so. */
+bool file_upload_read_duration(struct bytes text, uint32_t *out, struct dispatch_status *status);
 struct dispatch_upload_head;
 /* For an upload that was announced: `file` describes it, whatever the request says, and must last
  * until `done`. That always runs, also if this returns false. The response is plain text. */

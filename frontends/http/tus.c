@@ -143,12 +143,20 @@ static bool serve_creation(const struct request *request, struct answer *answer)
         return refuse_header("Upload-Length is required: the size of the file in bytes", answer);
     }
     const struct bytes pairs = header_of(request, "upload-metadata");
-    SCOPED(buf) channel_id = {}, name = {}, type = {};
+    SCOPED(buf) channel_id = {}, name = {}, type = {}, duration = {};
     if (!read_metadata(pairs, "channel", &channel_id) || !read_metadata(pairs, "filename", &name) ||
-        !read_metadata(pairs, "filetype", &type) || channel_id.size == 0 || name.size == 0) {
-        return refuse_header("Upload-Metadata needs channel and filename, and may have filetype: "
-                             "texts in Base64",
+        !read_metadata(pairs, "filetype", &type) ||
+        !read_metadata(pairs, "durationMs", &duration) || channel_id.size == 0 || name.size == 0) {
+        return refuse_header("Upload-Metadata needs channel and filename, and may have filetype "
+                             "and durationMs: texts in Base64",
                              answer);
+    }
+    struct dispatch_status status;
+    struct bytes duration_text = buf_bytes(&duration);
+    (void)http_find_argument(request->head->query, "durationMs", &duration_text);
+    if (!file_upload_read_duration(duration_text, &head.duration_ms, &status)) {
+        connect_answer_status(&status, answer);
+        return false;
     }
     head.channel_id = buf_bytes(&channel_id);
     head.name = buf_bytes(&name);

@@ -60,6 +60,7 @@ static uint8_t append_record(struct buf *out, const struct command_type *type,
     buf_append(out, command->extras.data, command->extras.size);
     buf_append(out, command->event.data, command->event.size);
     buf_append(out, command->metadata.data, command->metadata.size);
+    buf_append(out, command->link_previews.data, command->link_previews.size);
     return format;
 }
 

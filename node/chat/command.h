@@ -12,9 +12,9 @@
  *   fields     Those of the kind's row (command_type.h), each sized. The highest bit of the first
  *              one's size says that options follow.
  *   options    Sized: numbered fields (store/fields.h), as listed in command_options.c. The file
- *              ids, the extras, the admin event and the metadata follow, in this order. The option
- *              `files` has the count of the first, and options of their names have the others'
- *              sizes.
+ *              ids, the extras, the admin event, the metadata and the link previews follow, in this
+ *              order. The option `files` has the count of the first, and options of their names
+ *              have the others' sizes.
  *   guard      A struct command_guard, in every command of format 5 or later; all zero if unused.
  *
  * A SEND_MESSAGES repeats the fields and options of SEND_MESSAGE for each message. An empty
@@ -41,7 +41,8 @@
  *           extras, about_reach
  *   12      options has_rich_extras, is_by_admin, replaced_sequence
  *   13      options adder, resumption
- *   14      options erases_earlier, metadata, shares_reads, has_metadata */
+ *   14      options erases_earlier, metadata, shares_reads, has_metadata, link_previews,
+ *           duration_ms */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
 
@@ -253,7 +254,7 @@ struct command {
     bool has_rich_extras; /* SEND_MESSAGE: its extras have a part that version 11 lacks */
     bool is_by_admin;     /* the sender holds `users` (channel_names/) */
     bool shares_reads;    /* CREATE_PRIVATE */
-    bool has_metadata;    /* IMPORT_MESSAGES: at least one of its messages has some */
+    bool has_metadata;    /* IMPORT_MESSAGES: a message has some, or link previews */
     uint8_t adder;        /* enum adder (attention/additions.h) */
     bool is_import;       /* FILE: its channel takes imports, and the sender need not be a member */
     bool is_of_bucket;    /* FILE: its operation is about an object in S3 */
@@ -261,6 +262,7 @@ struct command {
      * that tells it from others with that id. */
     uint64_t attempt;
     uint64_t resumption; /* FILE, for an upload that can be continued: see files/file.h */
+    uint32_t duration_ms; /* FILE, at the beginning of a recording's upload */
     bool has_retention;  /* CREATE_CHANNEL, CREATE_PRIVATE, UPDATE_CHANNEL */
     struct store_retention retention;
     /* SEND_MESSAGE: store/message_extras.h; of a decoded SEND_MESSAGES: its last ones */
@@ -270,6 +272,8 @@ struct command {
     struct bytes event;
     /* SEND_MESSAGE, SCHEDULED, CREATE_PRIVATE: metadata/metadata.h; of a batch as `extras` */
     struct bytes metadata;
+    /* SEND_MESSAGE, SCHEDULED: link_previews/cards.h; of a batch as `extras` */
+    struct bytes link_previews;
 };
 
 /* For a new message. `target` may be NULL. Outside its thread, a reply to a thread-only message
@@ -303,7 +307,8 @@ enum command_fault {
     COMMAND_FAULT_THREAD,
     COMMAND_FAULT_EXTRAS,
     COMMAND_FAULT_REPLACED,
-    COMMAND_FAULT_METADATA, /* invalid, or on something that cannot have it */
+    COMMAND_FAULT_METADATA,      /* invalid, or on something that cannot have it */
+    COMMAND_FAULT_LINK_PREVIEWS, /* the same */
 };
 enum command_fault command_check(const struct command *command, uint32_t payload_bytes_max);
 

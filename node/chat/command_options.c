@@ -5,6 +5,7 @@
 #include "chat/attention/additions.h"
 #include "chat/attention/attention.h"
 #include "chat/files/file.h"
+#include "chat/link_previews/cards.h"
 #include "chat/metadata/metadata.h"
 #include "chat/policy/policy.h"
 #include "store/message_extras.h"
@@ -101,6 +102,9 @@ const struct command_option command_options[] = {
     OPTION(58, "shares_reads", shares_reads, 1, 14,
            .kinds = KIND(CREATE_PRIVATE) | KIND(IMPORT_CHANNEL)),
     OPTION(59, "has_metadata", has_metadata, 1, 14, .kinds = KIND(IMPORT_MESSAGES)),
+    OPTION(60, "link_previews", link_previews.size, LINK_CARDS_BYTES_MAX, 14,
+           .kinds = KIND(SEND_MESSAGE) | KIND(SCHEDULED), .raises_batch = true),
+    OPTION(61, "duration_ms", duration_ms, UINT32_MAX, 14, .kinds = KIND(FILE)),
 };
 
 static inline uint64_t get(const struct command *command, const struct command_option *option)
@@ -198,6 +202,9 @@ int command_options_take(struct bytes_reader *reader, bool is_in_batch, struct c
     }
     if (command->metadata.size > 0) {
         command->metadata.data = bytes_reader_take(reader, command->metadata.size);
+    }
+    if (command->link_previews.size > 0) {
+        command->link_previews.data = bytes_reader_take(reader, command->link_previews.size);
     }
     return options.failed || reader->failed ? ERR_CORRUPT : 0;
 }

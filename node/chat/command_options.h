@@ -8,7 +8,7 @@
 
 #define COMMAND_OPTIONS_FORMAT 3                /* the first with options */
 #define COMMAND_HAS_OPTIONS (UINT32_C(1) << 31) /* in the size of the first field */
-#define COMMAND_OPTIONS_MAX 39
+#define COMMAND_OPTIONS_MAX 41
 #define COMMAND_OPTIONS_BYTES_MAX ((size_t)COMMAND_OPTIONS_MAX * FIELDS_FIELD_BYTES_MAX)
 
 struct command_option {

@@ -22,8 +22,8 @@ static bool is_bad_string(struct bytes text)
 }
 
 /* Finds the first bad string. protobuf-c does not check strings, and truncates them at NUL, so they
- * are checked in the encoded body. It looks one level deep, and at the buttons and metadata
- * there. */
+ * are checked in the encoded body. It looks one level deep, and at the buttons, link previews
+ * and metadata there. */
 static bool find_bad_string(const ProtobufCMessageDescriptor *descriptor, struct bytes body,
                             bool is_item, struct bad_string *out)
 {
@@ -46,7 +46,8 @@ static bool find_bad_string(const ProtobufCMessageDescriptor *descriptor, struct
             continue;
         }
         const bool is_map = strcmp(field->name, "metadata") == 0;
-        const bool is_part = is_map || field->descriptor == &raftogram__v1__button__descriptor;
+        const bool is_part = is_map || field->descriptor == &raftogram__v1__button__descriptor ||
+                             field->descriptor == &raftogram__v1__link_preview__descriptor;
         if ((is_part || !is_item) && find_bad_string(field->descriptor, read.bytes, true, out)) {
             out->name = is_map ? field->name : out->name;
             out->has_item = !is_part;

@@ -286,6 +286,10 @@ bool work_refuse_command(struct work *work, const struct command *command)
     case COMMAND_FAULT_METADATA:
         return work_refuse_field(work, "INVALID_FIELD",
                                  "only a MESSAGE or an EDIT can have metadata");
+    case COMMAND_FAULT_LINK_PREVIEWS:
+        return work_refuse_field(work, "INVALID_FIELD",
+                                 "only a MESSAGE or an EDIT can have link_previews, and only an "
+                                 "EDIT can keep one with has_image");
     case COMMAND_FAULT_READER_ID:
         return refuse_text(work, "reader_id", command->author_id, COMMAND_ID_BYTES_MAX);
     }

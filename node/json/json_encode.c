@@ -278,6 +278,7 @@ static bool is_omitted_list(const ProtobufCFieldDescriptor *field, const Protobu
     }
     return field->descriptor == &raftogram__v1__button__descriptor ||
            field->descriptor == &raftogram__v1__stored_message__metadata_entry__descriptor ||
+           field->descriptor == &raftogram__v1__link_preview__descriptor ||
            field->descriptor == &raftogram__v1__signal__descriptor ||
            field->descriptor == &raftogram__v1__read_mark__descriptor ||
            (strcmp(field->name, "metadata") == 0 &&

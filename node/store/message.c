@@ -21,7 +21,11 @@ enum { FRAMING_BYTES = 56, SENDER_FRAMING_BYTES = 3, ATTENTION_FRAMING_BYTES = 2
 enum { FILE_GROWTH = 3 };
 /* On the wire a button has at most 10 bytes more than here, and so has an interaction's rest. */
 enum { METADATA_FRAMING_BYTES = 8 * 32 }; /* for the most entries */
-enum { EXTRAS_FRAMING_BYTES = 10 * (MESSAGE_BUTTONS_MAX + 1) + METADATA_FRAMING_BYTES };
+enum { PREVIEWS_FRAMING_BYTES = 3 * 16 };
+enum {
+    EXTRAS_FRAMING_BYTES =
+        10 * (MESSAGE_BUTTONS_MAX + 1) + METADATA_FRAMING_BYTES + PREVIEWS_FRAMING_BYTES
+};
 enum { BLOCK_BYTES = 64 };
 static_assert((STORE_PAYLOAD_BYTES_MAX + 3 * STORE_ID_BYTES_MAX + MESSAGE_FILES_BYTES_MAX +
                MESSAGE_STORED_MENTIONS_BYTES_MAX + MESSAGE_EXTRAS_BYTES_MAX) /

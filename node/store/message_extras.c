@@ -1,4 +1,4 @@
-/* Encodes and decodes the buttons, subject, interaction and metadata of a message. */
+/* Encodes and decodes the buttons, subject, interaction, previews and metadata of a message. */
 #include "store/message_extras.h"
 
 #include "base/bytes_reader.h"
@@ -56,11 +56,17 @@ void message_extras_encode(const struct message_extras *extras, struct buf *out)
         put_text(out, button->value);
     }
     put_rich_parts(extras, out);
-    message_extras_add_metadata(out, extras->metadata);
+    message_extras_add_options(out, extras->link_previews, extras->metadata);
 }
 
-void message_extras_add_metadata(struct buf *encoded, struct bytes metadata)
+void message_extras_add_options(struct buf *encoded, struct bytes link_previews,
+                                struct bytes metadata)
 {
+    if (link_previews.size > 0) {
+        buf_append_byte(encoded, EXTRA_LINK_PREVIEWS);
+        buf_append_u32(encoded, (uint32_t)link_previews.size);
+        buf_append(encoded, link_previews.data, link_previews.size);
+    }
     if (metadata.size > 0) {
         buf_append_byte(encoded, EXTRA_METADATA);
         buf_append(encoded, metadata.data, metadata.size);
@@ -125,7 +131,14 @@ static void take_rich_parts(struct bytes_reader *reader, struct message_extras *
     }
     out->layout =
         !out->has_interaction && take_tag(reader, EXTRA_LAYOUT) ? take_text(reader) : NULL;
-    out->metadata = (struct bytes){0};
+    out->link_previews = out->metadata = (struct bytes){0};
+    if (!out->has_interaction && take_tag(reader, EXTRA_LINK_PREVIEWS)) {
+        const uint8_t *prefix = bytes_reader_take(reader, sizeof(uint32_t));
+        const size_t size = prefix != NULL ? load_u32(prefix) : 0;
+        const uint8_t *list = bytes_reader_take(reader, size);
+        reader->failed |= size == 0;
+        out->link_previews = (struct bytes){list, reader->failed ? 0 : size};
+    }
     if (!out->has_interaction && take_tag(reader, EXTRA_METADATA)) {
         const size_t size = bytes_reader_left(reader);
         out->metadata = (struct bytes){bytes_reader_take(reader, size), size};
@@ -158,6 +171,13 @@ bool message_extras_are_valid(struct bytes data)
 {
     struct message_extras extras;
     return message_extras_decode(data, &extras);
+}
+
+struct bytes message_extras_link_previews(struct bytes data)
+{
+    struct message_extras extras;
+    return data.size > 0 && message_extras_decode(data, &extras) ? extras.link_previews
+                                                                 : (struct bytes){0};
 }
 
 struct bytes message_extras_metadata(struct bytes data)

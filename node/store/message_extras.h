@@ -1,5 +1,5 @@
 /* What apps add to a message, as commands and rows hold it: a bot's buttons, the channel that its
- * private answer is about, a person's interaction, or an application's metadata.
+ * private answer is about, a person's interaction, link previews, or an application's metadata.
  *
  * The parts follow one another, each a letter and texts that end with a 0 byte:
  *
@@ -14,8 +14,9 @@
  *     's' u8 enum stream_part                                 without 'i'
  *     'l' layout                                              without 'i'
  *
- * From format 14 on, a row may end with one more. Commands have it as an option instead.
+ * From format 14 on, a row may end with two more. Commands have them as options instead.
  *
+ *     'p' u32 size, previews (chat/link_previews/cards.h)     without 'i'
  *     'm' metadata (chat/metadata/metadata.h), up to the end  without 'i'
  *
  * What is read from it are views. */
@@ -38,6 +39,7 @@ enum message_extra_tag {
     EXTRA_DETAILS = 'd',
     EXTRA_STREAM = 's',
     EXTRA_LAYOUT = 'l',
+    EXTRA_LINK_PREVIEWS = 'p',
     EXTRA_METADATA = 'm',
 };
 enum stream_part { STREAM_PART_NONE, STREAM_PART_START, STREAM_PART_END };
@@ -71,6 +73,7 @@ struct message_extras {
     uint64_t thread_sequence; /* of an aside: the thread that it is about; 0: none */
     uint8_t stream_part;      /* enum stream_part */
     const char *layout;       /* JSON; NULL: none */
+    struct bytes link_previews;
     struct bytes metadata;
 };
 
@@ -78,7 +81,7 @@ static inline bool message_extras_are_rich(const struct message_extras *extras)
 {
     return extras->thread_sequence != 0 || extras->interaction.type != NULL ||
            extras->stream_part != STREAM_PART_NONE || extras->layout != NULL ||
-           extras->metadata.size > 0;
+           extras->link_previews.size > 0 || extras->metadata.size > 0;
 }
 
 void message_extras_encode(const struct message_extras *extras, struct buf *out);
@@ -86,10 +89,12 @@ void message_extras_encode(const struct message_extras *extras, struct buf *out)
 bool message_extras_decode(struct bytes data, struct message_extras *out);
 bool message_extras_are_valid(struct bytes data);
 
-/* Returns an empty view if they have none. */
+/* These return an empty view if they have none. */
+struct bytes message_extras_link_previews(struct bytes data);
 struct bytes message_extras_metadata(struct bytes data);
-/* Appends it, unless it is empty, to encoded extras that have none. */
-void message_extras_add_metadata(struct buf *encoded, struct bytes metadata);
+/* Appends those that are not empty to encoded extras that have neither. */
+void message_extras_add_options(struct buf *encoded, struct bytes link_previews,
+                                struct bytes metadata);
 
 static inline bool message_extras_begin_with(struct bytes data, enum message_extra_tag tag)
 {

@@ -1,6 +1,6 @@
 /* The files of a message, as it stores them: one after the other, each with its id, its SHA-256,
- * its size (u32), the sizes of its name and type (u8 each), the name and the type. Their contents
- * are records (chat/files/file.h). */
+ * its size (u32), the sizes of its name and type (u8 each), the name and the type. If the size's
+ * highest bit is set, a duration (u32) follows. Their contents are records (chat/files/file.h). */
 #ifndef RAFTOGRAM_STORE_MESSAGE_FILES_H
 #define RAFTOGRAM_STORE_MESSAGE_FILES_H
 
@@ -13,7 +13,7 @@
 #define MESSAGE_FILES_MAX 10
 #define MESSAGE_FILE_HEAD_BYTES (FILE_ID_BYTES + FILE_HASH_BYTES + 6)
 #define MESSAGE_FILES_BYTES_MAX \
-    ((size_t)MESSAGE_FILES_MAX * (MESSAGE_FILE_HEAD_BYTES + 2 * FILE_TEXT_BYTES_MAX))
+    ((size_t)MESSAGE_FILES_MAX * (MESSAGE_FILE_HEAD_BYTES + 2 * FILE_TEXT_BYTES_MAX + 4))
 
 struct message_file {
     const uint8_t *id;
@@ -21,6 +21,7 @@ struct message_file {
     uint32_t size_bytes;
     struct bytes name;
     struct bytes content_type;
+    uint32_t duration_ms; /* 0: it is no recording */
 };
 
 void message_files_add(struct buf *list, const struct message_file *file);

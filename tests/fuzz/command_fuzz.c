@@ -5,6 +5,7 @@
 #include "chat/files/file.h"
 #include "chat/hooks/hook.h"
 #include "chat/import/import.h"
+#include "chat/link_previews/cards.h"
 #include "chat/metadata/metadata.h"
 #include "chat/metadata/metadata_change.h"
 #include "chat/push/push.h"
@@ -93,6 +94,17 @@ static void fuzz_metadata_change(struct bytes value)
     }
 }
 
+static void fuzz_cards(struct bytes list)
+{
+    SCOPED(buf) encoded = {};
+    struct bytes rest = list;
+    for (struct link_card card; link_cards_next(&rest, &card);) {
+        link_cards_add(&encoded, &card);
+    }
+    CHECK(bytes_equal(buf_bytes(&encoded), (struct bytes){list.data, list.size - rest.size}));
+    CHECK(!link_cards_are_valid(list, true) || list.size <= LINK_CARDS_BYTES_MAX);
+}
+
 static void apply_entry(struct replicas *replicas, const struct command *command)
 {
     command_encode(command, &replicas->entry);
@@ -178,6 +190,8 @@ static void fuzz_command(struct bytes input, struct buf *encoded)
     fuzz_hook_change(command.value, command.payload);
     fuzz_import_changes(&command);
     fuzz_metadata_change(command.value);
+    fuzz_cards(command.link_previews);
+    fuzz_cards(command.payload); /* which the fuzzer reaches sooner */
     if (command.kind == COMMAND_IMPORT_CHANNEL || command.kind == COMMAND_IMPORT_MESSAGES) {
         fuzz_import(&command);
     }

@@ -107,13 +107,14 @@ async function requireReadable(blob) {
  * @returns {Promise<import('../raftogram.js').StoredFile>}
  */
 export async function upload(connection, file, options) {
-  const { channelId, data, retryKey } = file;
+  const { channelId, data, retryKey, durationMs } = file;
   const own = /** @type {Partial<File> | undefined} */ (data);
   const { name = own?.name, contentType = own?.type } = file;
   if (!channelId || !name || data === undefined) throw new TypeError('upload() needs channelId, name and data');
   const blob = data instanceof Blob ? data : new Blob([/** @type {BlobPart} */ (data)]);
   const type = String(new Headers({ type: contentType || OCTETS }).get('type')); // throws if no header can hold it
   const query = new URLSearchParams({ channel: channelId, name, ...(retryKey && { retryKey }) });
+  if (durationMs) query.set('durationMs', String(Math.round(durationMs)));
   const post = globalThis.XMLHttpRequest && !connection.options.fetch ? sendWithXhr : postWithFetch;
   return transfer(connection, `v1/files?${String(query).replaceAll('+', '%20')}`, options, async (request) => {
     const bytesMax = Number(connection.hello?.maxFileBytes) || Infinity;

@@ -7,7 +7,7 @@ import { encoded } from './encoding.js';
 export const stands = ({ kind, isDeleted }) => kind === 'MESSAGE' && !isDeleted;
 
 /**
- * Returns the messages of one page with the payloads, mentions, buttons, layouts and metadata of their latest edits.
+ * Returns the messages of one page with the content of their latest edits.
  * @param {(method: string, params: object) => Promise<any>} call
  * @param {string} channelId
  * @param {CurrentMessage[]} messages with `payload`
@@ -41,6 +41,8 @@ function edited(message, edit) {
   else delete current.buttons;
   if (edit.layout) current.layout = edit.layout;
   else delete current.layout;
+  if (edit.linkPreviews) current.linkPreviews = edit.linkPreviews;
+  else delete current.linkPreviews;
   if (edit.metadata) current.metadata = edit.metadata;
   if (edit.isDeleted) delete current.metadata;
   delete current.isStreaming;

@@ -6,9 +6,10 @@ export {
 } from '../../../web/raftogram.js';
 export type {
   AccountMethods, Address, Button, CallOptions, Channel, ChannelChange, ChannelMember, ChannelWatch,
-  ChannelWatchHandlers, ConversationMethods, Events, Hook, HookMethods, Interaction, LoginResult, MessageKind, Methods,
-  NewFile, PagedMethods, Presence, Retention, SearchHit, SearchPage, SearchParams, Sent, Signal, StoredFile,
-  StoredMessage, SubscribeOptions, Subscription, SubscriptionHandlers, Token, TransferOptions, UnreadRow, User,
+  ChannelWatchHandlers, ConversationMethods, Events, Hook, HookMethods, Interaction, LinkPreview, LoginResult,
+  MessageKind, Methods, NewFile, PagedMethods, Presence, Retention, SearchHit, SearchPage, SearchParams, Sent, Signal,
+  StoredFile, StoredMessage, SubscribeOptions, Subscription, SubscriptionHandlers, Token, TransferOptions, UnreadRow,
+  User,
 } from '../../../web/raftogram.js';
 
 /** Messages were removed before they were read. To continue, start after `firstSequence` minus 1. */

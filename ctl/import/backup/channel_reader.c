@@ -325,6 +325,7 @@ static void add_files(struct channel_reader *reader, const struct message *messa
                                   .path = record.state != FILE_DISCARDED ? path : "",
                                   .url = "",
                                   .link = "",
+                                  .duration_ms = file.duration_ms,
                                   .size_bytes = file.size_bytes});
     }
 }
@@ -387,7 +388,9 @@ static void add_message(struct channel_reader *reader, struct message *message)
     }
     const struct bytes extras = message_extras(current);
     added.metadata = message_extras_metadata(extras);
-    if ((extras.size > 0 && !message_extras_begin_with(extras, EXTRA_METADATA)) ||
+    added.link_previews = message_extras_link_previews(extras);
+    if ((extras.size > 0 && !message_extras_begin_with(extras, EXTRA_LINK_PREVIEWS) &&
+         !message_extras_begin_with(extras, EXTRA_METADATA)) ||
         message_is_aside(message)) {
         reader_note(
             reader->source,

@@ -151,7 +151,8 @@ struct reader_message {
     bool is_verbatim;
     const struct source_person *const *mentions; /* of such a one: at most SOURCE_MENTIONS_MAX */
     size_t mention_count;
-    struct bytes metadata; /* of such a one: chat/metadata/metadata.h */
+    struct bytes metadata;      /* of such a one: chat/metadata/metadata.h */
+    struct bytes link_previews; /* of such a one: chat/link_previews/cards.h */
     /* Optional, for formats that write references as plain words. It gets the text from an "@" or a
      * "~" at the start of a word, outside code and addresses. It returns how many bytes it has
      * replaced by appending to `out`, or 0. */

@@ -150,6 +150,7 @@ void reader_add_file(struct source *source, const struct source_file *file)
                     file->name);
     }
     buf_append_u64(&spool->files, size_bytes);
+    buf_append_u32(&spool->files, file->duration_ms);
     append_string(&spool->files, reader_either(file->name, "file"));
     append_string(&spool->files, file->content_type);
     append_string(&spool->files, has_path ? file->path : "");
@@ -190,6 +191,8 @@ static size_t encode(struct source *source, const struct reader_message *message
     }
     buf_append_u32(row, (uint32_t)message->metadata.size);
     buf_append(row, message->metadata.data, message->metadata.size);
+    buf_append_u32(row, (uint32_t)message->link_previews.size);
+    buf_append(row, message->link_previews.data, message->link_previews.size);
     const size_t start = row->size;
     if (message->is_verbatim) {
         buf_append(row, spool->text.data, spool->text.size);
@@ -320,6 +323,7 @@ static uint32_t decode(struct source *source, struct bytes contents)
     message->file_count = take_u32(&row);
     for (size_t i = 0; i < message->file_count; i++) {
         struct source_file file = {.size_bytes = load_u64(take(&row, sizeof(uint64_t)))};
+        file.duration_ms = take_u32(&row);
         file.name = take_string(&row);
         file.content_type = take_string(&row);
         file.path = take_string(&row);
@@ -333,6 +337,8 @@ static uint32_t decode(struct source *source, struct bytes contents)
     }
     message->metadata.size = take_u32(&row);
     message->metadata.data = take(&row, message->metadata.size);
+    message->link_previews.size = take_u32(&row);
+    message->link_previews.data = take(&row, message->link_previews.size);
     message->text = (struct bytes){row.at, bytes_reader_left(&row) - 1};
     message->reactions = (const struct source_reaction *)spool->reactions.data;
     message->files = (const struct source_file *)spool->files.data;

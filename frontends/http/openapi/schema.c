@@ -181,7 +181,8 @@ static bool is_payload(const Field *field)
 /* Fields that the encoder leaves out while they are empty, to keep a released shape. */
 static bool is_optional(const Google__Protobuf__DescriptorProto *message, const Field *field)
 {
-    return strcmp(field->name, "buttons") == 0 || is_map(field) ||
+    return strcmp(field->name, "buttons") == 0 || strcmp(field->name, "link_previews") == 0 ||
+           is_map(field) ||
            (strcmp(message->name, "SubscribeChunk") == 0 && strcmp(field->name, "messages") != 0) ||
            (strcmp(field->name, "permissions") == 0 && strcmp(message->name, "Channel") == 0);
 }

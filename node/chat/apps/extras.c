@@ -63,7 +63,8 @@ const char *extras_find_error(const struct command *message)
 {
     struct message_extras extras;
     if (!message_extras_decode(message->extras, &extras) || extras.has_interaction ||
-        extras.metadata.size > 0 || message_extras_are_rich(&extras) != message->has_rich_extras) {
+        extras.link_previews.size > 0 || extras.metadata.size > 0 ||
+        message_extras_are_rich(&extras) != message->has_rich_extras) {
         return "buttons or about_channel_id is too long or malformed";
     }
     if (extras.layout != NULL &&

@@ -296,6 +296,7 @@ static enum command_outcome create(struct record_access *records, const struct c
         .ordinal = ordinal,
         .is_spooled = is_open && command->is_of_bucket,
         .is_of_end_user = is_by_end_user(records, command, channel),
+        .duration_ms = command->duration_ms,
     };
     const enum command_outcome outcome =
         check_quota(records, command, change, &file, change->number);

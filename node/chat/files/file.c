@@ -13,8 +13,8 @@
 
 struct message_file file_describe(const uint8_t id[FILE_ID_BYTES], const struct file *file)
 {
-    return (struct message_file){id, file->sha256.data, (uint32_t)file->size_bytes, file->name,
-                                 file->content_type};
+    return (struct message_file){id,         file->sha256.data,  (uint32_t)file->size_bytes,
+                                 file->name, file->content_type, (uint32_t)file->duration_ms};
 }
 
 bool file_is_obsolete(const struct file *file, struct file_home home, uint64_t now_ms)

@@ -63,6 +63,7 @@ struct file {
     uint64_t ordinal;        /* among its uploader's open uploads */
     uint64_t is_spooled;     /* its bytes are on one node, on their way to the bucket */
     uint64_t is_of_end_user; /* an end user has uploaded it */
+    uint64_t duration_ms;    /* of a recording, as its uploader gave it */
 };
 RECORD_TYPE(file_record, struct file, const uint8_t id[FILE_ID_BYTES]);
 /* FILE_CHUNK_BYTES, or fewer in the last one. */

@@ -32,6 +32,7 @@ static const struct record_field file_fields[] = {
     RECORD_INTERNAL(file, ordinal, 0),
     RECORD_INTERNAL(file, is_spooled, 0),
     RECORD_INTERNAL(file, is_of_end_user, 0),
+    RECORD_INTERNAL(file, duration_ms, 0),
 };
 
 static bool is_file(const void *value)
@@ -99,6 +100,7 @@ static void rebuild(struct checker *checker, const struct checked_channel *chann
         .name = listed->name,
         .content_type = listed->content_type,
         .sha256 = {listed->sha256, FILE_HASH_BYTES},
+        .duration_ms = listed->duration_ms,
     };
     /* The index has no such entry if the file was deleted. The next pass checks the chunks. */
     const struct record_key entry = file_key_in_index(listed->id, &file);
@@ -185,8 +187,8 @@ const struct record_type file_record = {
     .name = "file",
     .format = 7,
     .key = {KEY_TAG("ff"), KEY_FILE},
-    .value = {VALUE_STRUCT(file, file_fields), .optional_count = 8, .later_count = 5,
-              .latest_counts = {1}, .is_valid = is_file},
+    .value = {VALUE_STRUCT(file, file_fields), .optional_count = 9, .later_count = 6,
+              .latest_counts = {2, 1}, .is_valid = is_file},
     .on_export = EXPORTED,
     .if_lost = "left out; its message stays, and so does an object in S3",
     .reconcile = reconcile_files,

@@ -101,7 +101,7 @@ static enum import_outcome add_message(struct step *step, const struct import_me
                                ? (int64_t)message->time_ms
                                : command->timestamp_ms;
     SCOPED(buf) extras = {};
-    message_extras_add_metadata(&extras, message->metadata);
+    message_extras_add_options(&extras, message->link_previews, message->metadata);
     records_fail(&step->records, buf_failed(&extras) ? ERR_NOMEM : 0);
     struct command entry = {.kind = COMMAND_SEND_MESSAGE,
                             .extras = buf_bytes(&extras),

@@ -5,6 +5,7 @@
 #include "base/sha256.h"
 #include "chat/attention/mention_list.h"
 #include "chat/command.h"
+#include "chat/link_previews/cards.h"
 #include "chat/metadata/metadata.h"
 #include "chat/record_codec.h"
 
@@ -133,9 +134,15 @@ static const struct record_field message_fields[] = {
     RECORD_BYTES(import_message, file_ids, (size_t)MESSAGE_FILES_MAX *FILE_ID_BYTES),
     RECORD_BYTES(import_message, reactions, IMPORT_BATCH_BYTES_MAX),
     RECORD_BYTES(import_message, metadata, METADATA_BYTES_MAX),
+    RECORD_BYTES(import_message, link_previews, LINK_CARDS_BYTES_MAX),
 };
 
-constexpr size_t REQUIRED_FIELDS = RECORD_COUNT(message_fields) - 1;
+constexpr size_t REQUIRED_FIELDS = RECORD_COUNT(message_fields) - 2;
+
+static size_t count_fields(const struct import_message *message)
+{
+    return REQUIRED_FIELDS + (message->link_previews.size > 0 ? 2 : message->metadata.size > 0);
+}
 
 bool import_message_is_valid(const struct import_message *message)
 {
@@ -148,14 +155,15 @@ bool import_message_is_valid(const struct import_message *message)
     return is_id(message->id) && (message->parent_id.size == 0 || is_id(message->parent_id)) &&
            is_author(message->author_id) && message->time_ms > 0 && message->time_ms <= INT64_MAX &&
            message->flags < IMPORT_PINNED << 1 && mention_list_is_valid(message->mentions, 1) &&
-           metadata_is_valid(message->metadata);
+           metadata_is_valid(message->metadata) &&
+           link_cards_are_valid(message->link_previews, false);
 }
 
 void import_message_add(struct buf *batch, const struct import_message *message)
 {
     const size_t begin = batch->size;
     buf_append_u32(batch, 0);
-    record_encode(message_fields, REQUIRED_FIELDS + (message->metadata.size > 0), message, batch);
+    record_encode(message_fields, count_fields(message), message, batch);
     if (!buf_failed(batch)) {
         store_u32(batch->data + begin, (uint32_t)(batch->size - begin - sizeof(uint32_t)));
     }
@@ -163,10 +171,13 @@ void import_message_add(struct buf *batch, const struct import_message *message)
 
 static bool decode_message(struct bytes encoded, struct import_message *out)
 {
-    out->metadata = (struct bytes){0};
-    return record_decode(message_fields, REQUIRED_FIELDS, encoded, out) == 0 ||
-           (record_decode(message_fields, RECORD_COUNT(message_fields), encoded, out) == 0 &&
-            out->metadata.size > 0);
+    out->metadata = out->link_previews = (struct bytes){0};
+    for (size_t count = REQUIRED_FIELDS; count <= RECORD_COUNT(message_fields); count++) {
+        if (record_decode(message_fields, count, encoded, out) == 0) {
+            return count == count_fields(out);
+        }
+    }
+    return false;
 }
 
 bool import_message_next(struct bytes *batch, struct import_message *out)
@@ -197,7 +208,8 @@ bool import_batch_is_valid(struct bytes batch, bool may_have_metadata)
             }
         }
         if (message.reactions.size > 0 || !import_message_is_valid(&message) ||
-            (message.metadata.size > 0 && !may_have_metadata) || ++messages > IMPORT_MESSAGES_MAX) {
+            (count_fields(&message) > REQUIRED_FIELDS && !may_have_metadata) ||
+            ++messages > IMPORT_MESSAGES_MAX) {
             return false;
         }
     }

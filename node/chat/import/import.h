@@ -140,10 +140,11 @@ struct import_message {
     uint64_t time_ms;
     uint64_t flags;
     struct bytes payload;
-    struct bytes mentions;  /* one entry (attention/mention_list.h) */
-    struct bytes file_ids;  /* FILE_ID_BYTES each */
-    struct bytes reactions; /* a list: each author, then the emoji */
-    struct bytes metadata;  /* metadata/metadata.h; not encoded if it is empty */
+    struct bytes mentions;      /* one entry (attention/mention_list.h) */
+    struct bytes file_ids;      /* FILE_ID_BYTES each */
+    struct bytes reactions;     /* a list: each author, then the emoji */
+    struct bytes metadata;      /* metadata/metadata.h; not encoded if it and the next are empty */
+    struct bytes link_previews; /* link_previews/cards.h; not encoded if it is empty */
 };
 bool import_message_is_valid(const struct import_message *message);
 void import_message_add(struct buf *batch, const struct import_message *message);

@@ -78,6 +78,18 @@ int apply_find_target(struct chat *chat, struct overlay_channel *channel, uint64
     return apply_find_message(chat, channel, sequence, out);
 }
 
+int apply_find_latest_version(struct chat *chat, struct overlay_channel *channel, uint64_t sequence,
+                              struct message **out)
+{
+    const struct record_key key = RECORD_KEY(edit_list_record, apply_life_of(channel), sequence);
+    SCOPED(buf) edits = {};
+    const int rc = apply_get_record(chat, record_key_bytes(&key), &edits);
+    if (edits.size >= sizeof(uint64_t)) {
+        sequence = load_u64(edits.data + edits.size - sizeof(uint64_t));
+    }
+    return rc == 0 ? apply_find_target(chat, channel, sequence, out) : rc;
+}
+
 int apply_replace_message(struct chat *chat, const struct overlay_channel *channel,
                           const struct message *message, struct message *replacement)
 {

@@ -22,6 +22,9 @@ int apply_prepare_kind(struct chat *chat, struct overlay_channel *channel,
  * Errors: ERR_NOT_FOUND (also: it was trimmed), those of the store. */
 int apply_find_target(struct chat *chat, struct overlay_channel *channel, uint64_t sequence,
                       struct message **out);
+/* The same for the message's latest edit, if it has one. */
+[[nodiscard]] int apply_find_latest_version(struct chat *chat, struct overlay_channel *channel,
+                                            uint64_t sequence, struct message **out);
 /* Prepares that a stored message, as apply_find_target() has it, loses its content: to
  * `replacement`, or with NULL as by a deletion. A hold gets a copy, unless
  * holds_have_copied_too_much(). The command must change the channel. */

@@ -8,7 +8,7 @@
 #include "chat/messages/apply_message.h"
 #include "store/message_extras.h"
 
-/* The original takes the edit's buttons and layout, and remains a private answer if it was one. It
+/* The original takes the edit's extras, and remains a private answer if it was one. It
  * keeps its mark of a streamed answer only if this edit ends the stream. A later rewrite erases
  * that edit, so readers would wait in vain for the stream's end. */
 static void merge_extras(const struct message *original, const struct message *edit,

@@ -8,12 +8,14 @@
 #include "chat/channels/apply_access.h"
 #include "chat/end_users/apply_end_users.h"
 #include "chat/files/apply_files.h"
+#include "chat/link_previews/apply_cards.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
 #include "chat/messages/apply_rewrite.h"
 #include "chat/metadata/apply_metadata.h"
 #include "chat/policy/apply_rules.h"
 #include "chat/streams/apply_log.h"
+#include "store/message_extras.h"
 
 #include <stdlib.h>
 
@@ -24,6 +26,26 @@ static void digest_client_id(const struct chat *chat, const struct command *comm
         client_id_digest(&chat->applier.working.secret, command->client_message_id,
                          command->is_id_of_author ? command->author_id : (struct bytes){0}, out);
     }
+}
+
+/* Adds the message's link previews and metadata to its extras, which become a view of `memory`. */
+static int attach_options(struct command *message, struct buf *memory,
+                          enum command_outcome *outcome)
+{
+    if (message->link_previews.size == 0 && message->metadata.size == 0) {
+        return 0;
+    }
+    buf_append(memory, message->extras.data, message->extras.size);
+    message_extras_add_options(memory, message->link_previews, message->metadata);
+    if (buf_failed(memory)) {
+        return ERR_NOMEM;
+    }
+    if (message_extras_are_valid(buf_bytes(memory))) {
+        message->extras = buf_bytes(memory);
+    } else {
+        *outcome = COMMAND_REFUSED;
+    }
+    return 0;
 }
 
 /* Appends a message that has passed the checks of its kind. `target` may be NULL. Without
@@ -37,10 +59,10 @@ static int append_checked(struct chat *chat, struct overlay_channel *channel,
     struct buf mentions = {0};
     struct buf files = {0};
     struct buf extras = {0};
-    struct buf with_metadata = {0};
+    struct buf with_options = {0};
     int rc = 0;
     if (target != NULL || command->extras.size > 0 || command->metadata.size > 0 ||
-        mention_list_names_anybody(command->mentions)) {
+        command->link_previews.size > 0 || mention_list_names_anybody(command->mentions)) {
         placed = *command;
         command = &placed;
         rc = streams_note_message(chat, channel, &placed, target, &extras, outcome);
@@ -48,7 +70,7 @@ static int append_checked(struct chat *chat, struct overlay_channel *channel,
             rc = attention_note_message(chat, channel, &placed, target, &mentions, outcome);
         }
         if (rc == 0 && *outcome == COMMAND_OK) {
-            rc = apply_attach_metadata(&placed, &with_metadata, outcome);
+            rc = attach_options(&placed, &with_options, outcome);
         }
     }
     if (rc == 0 && *outcome == COMMAND_OK && command->file_ids.size > 0) {
@@ -64,7 +86,7 @@ static int append_checked(struct chat *chat, struct overlay_channel *channel,
     buf_finish(&mentions);
     buf_finish(&files);
     buf_finish(&extras);
-    buf_finish(&with_metadata);
+    buf_finish(&with_options);
     return rc;
 }
 
@@ -107,26 +129,12 @@ static int refuse_inherited(struct chat *chat, const struct overlay_channel *cha
     return records_finish(&records);
 }
 
-/* Sets `out` to the sequence: that of an earlier message with the same client id, or a new one.
- * Nothing is stored unless `*outcome` is COMMAND_OK. */
+/* Sets `out` to the sequence. Nothing is stored unless `*outcome` is COMMAND_OK. */
 static int store_complete(struct chat *chat, struct overlay_channel *channel,
                           const uint8_t sender[ACCOUNT_KEY_BYTES], const struct command *command,
                           const struct client_id_digest *client_id, struct command_item *out,
                           enum command_outcome *outcome)
 {
-    int64_t now_ms = apply_time_in(channel, command);
-    out->deduplicated = false;
-    if (command->client_message_id.size > 0) {
-        int rc = apply_find_repeated(chat, channel, client_id, now_ms, &out->sequence);
-        if (rc == 0) {
-            out->deduplicated = true;
-            chat_count(&chat->dedupe_hits);
-            return 0;
-        }
-        if (rc != ERR_NOT_FOUND) {
-            return rc;
-        }
-    }
     uint64_t repeated = 0;
     struct message *target = NULL;
     *outcome = COMMAND_OK;
@@ -154,19 +162,39 @@ static int store_complete(struct chat *chat, struct overlay_channel *channel,
     return rc;
 }
 
-/* The same for any message: an edit first gets the metadata that it keeps. */
+/* The same for any message. A repeat gets the earlier sequence, and an edit first gets the metadata
+ * and the link previews that it keeps. */
 static int store_message(struct chat *chat, struct overlay_channel *channel,
                          const uint8_t sender[ACCOUNT_KEY_BYTES], const struct command *command,
                          const struct client_id_digest *client_id, struct command_item *out,
                          enum command_outcome *outcome)
 {
-    if (command->message_kind != MESSAGE_EDIT) {
+    int64_t now_ms = apply_time_in(channel, command);
+    out->deduplicated = false;
+    if (command->client_message_id.size > 0) {
+        int rc = apply_find_repeated(chat, channel, client_id, now_ms, &out->sequence);
+        if (rc == 0) {
+            out->deduplicated = true;
+            chat_count(&chat->dedupe_hits);
+            return 0;
+        }
+        if (rc != ERR_NOT_FOUND) {
+            return rc;
+        }
+    }
+    if (command->message_kind != MESSAGE_EDIT && command->link_previews.size == 0) {
         return store_complete(chat, channel, sender, command, client_id, out, outcome);
     }
-    struct command edit = *command;
-    SCOPED(buf) metadata = {};
-    const int rc = apply_inherit_metadata(chat, channel, &edit, &metadata);
-    return rc == 0 ? store_complete(chat, channel, sender, &edit, client_id, out, outcome) : rc;
+    struct command complete = *command;
+    SCOPED(buf) metadata = {}, cards = {};
+    *outcome = COMMAND_OK;
+    int rc = apply_resolve_cards(chat, channel, &complete, &cards, outcome);
+    if (rc == 0 && command->message_kind == MESSAGE_EDIT) {
+        rc = apply_inherit_metadata(chat, channel, &complete, &metadata);
+    }
+    return rc == 0 && *outcome == COMMAND_OK
+               ? store_complete(chat, channel, sender, &complete, client_id, out, outcome)
+               : rc;
 }
 
 /* An end user's direct channel with a bot is only for their presses of its buttons, and it outlasts

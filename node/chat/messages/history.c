@@ -2,6 +2,7 @@
 #include "chat/messages/history.h"
 
 #include "base/errors.h"
+#include "chat/link_previews/cards.h"
 
 int history_read_before(struct chat *chat, const struct channel_info *channel,
                         uint64_t before_sequence, size_t limit, struct message_page **out,
@@ -70,9 +71,15 @@ int history_find_time(struct chat *chat, const struct channel_info *channel, int
     return 0;
 }
 
-/* ---- without threads ---- */
+/* ---- without threads or images ---- */
+
+size_t history_bytes_without_images(const struct message *message)
+{
+    return message_page_bytes(message) - link_cards_image_bytes(message_extras(message));
+}
 
 struct skipping {
+    struct history_filter filter;
     struct message_page *found;
     size_t limit;
     size_t found_bytes;
@@ -86,8 +93,9 @@ static void scan(struct skipping *skipping, struct message *message)
 {
     struct message_page *found = skipping->found;
     const size_t bytes = message_page_bytes(message);
-    if (!message->is_thread_only) {
-        skipping->found_bytes += bytes;
+    if (!message->is_thread_only || !skipping->filter.skips_threads) {
+        skipping->found_bytes +=
+            skipping->filter.omits_images ? history_bytes_without_images(message) : bytes;
         if (found->count == skipping->limit ||
             (found->count > 0 && skipping->found_bytes > PAGE_BYTES_MAX)) {
             skipping->is_done = true;
@@ -110,11 +118,13 @@ static void reverse(struct message_page *page)
     }
 }
 
-int history_skip_threads(struct chat *chat, const struct channel_info *channel, bool is_backward,
-                         size_t limit, uint64_t *position, struct message_page **out)
+int history_scan(struct chat *chat, const struct channel_info *channel,
+                 struct history_filter filter, bool is_backward, size_t limit, uint64_t *position,
+                 struct message_page **out)
 {
     const struct channel_key key = channel_key_of(channel);
-    struct skipping skipping = {.found = page_create(limit), .limit = limit, .position = *position};
+    struct skipping skipping = {
+        .filter = filter, .found = page_create(limit), .limit = limit, .position = *position};
     int rc = skipping.found == NULL ? ERR_NOMEM : 0;
     bool has_more = true;
     for (size_t count = limit; rc == 0 && has_more && !skipping.is_done;

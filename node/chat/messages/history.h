@@ -18,10 +18,18 @@ int history_find_time(struct chat *chat, const struct channel_info *channel, int
 #define HISTORY_SCANNED_MAX 50000
 #define HISTORY_SCANNED_BYTES_MAX (16u << 20)
 
-/* Reads up to `limit` messages that are not thread-only, ascending: those after `*position`, or
- * with `is_backward` those before it. Moves `*position` to the last one that it has scanned. `*out`
- * is a new page, with has_more. Errors: as chat_read_page(). */
-int history_skip_threads(struct chat *chat, const struct channel_info *channel, bool is_backward,
-                         size_t limit, uint64_t *position, struct message_page **out);
+struct history_filter {
+    bool skips_threads; /* leaves out thread-only messages */
+    bool omits_images;  /* the images of link previews do not count toward the page's size */
+};
+
+/* Reads up to `limit` messages, ascending: those after `*position`, or with `is_backward` those
+ * before it. Moves `*position` to the last one that it has scanned. `*out` is a new page, with
+ * has_more. Errors: as chat_read_page(). */
+int history_scan(struct chat *chat, const struct channel_info *channel,
+                 struct history_filter filter, bool is_backward, size_t limit, uint64_t *position,
+                 struct message_page **out);
+/* Returns message_page_bytes() without the images of link previews. */
+size_t history_bytes_without_images(const struct message *message);
 
 #endif

@@ -5,7 +5,9 @@
 #include "chat/attention/mention_list.h"
 #include "chat/command_fields.h"
 #include "chat/command_options.h"
+#include "chat/link_previews/cards.h"
 #include "chat/metadata/metadata.h"
+#include "store/message_extras.h"
 
 static inline int take_message(struct bytes_reader *reader, bool may_have_options,
                                struct command *out, uint8_t *format)
@@ -42,6 +44,9 @@ int command_take_messages(struct bytes_reader *reader, bool may_have_options, st
         command.about_reach |= message.about_reach;
         command.extras = message.extras.size > 0 ? message.extras : command.extras;
         command.metadata = message.metadata.size > 0 ? message.metadata : command.metadata;
+        if (message.link_previews.size > 0) {
+            command.link_previews = message.link_previews;
+        }
         command.thread |= message.thread;
         command.file_ids = message.file_ids.size > 0 ? message.file_ids : command.file_ids;
         if (rc != 0 || command.message_count == COMMAND_MESSAGES_MAX) {
@@ -95,6 +100,25 @@ bool command_messages_next(struct command_messages *messages, struct command *ou
     return true;
 }
 
+/* Checks the options that apply adds to the extras. */
+static enum command_fault check_attached(const struct command *command)
+{
+    enum { FRAMING_BYTES = 6 };
+    const bool is_edit = command->message_kind == MESSAGE_EDIT;
+    const bool has_text = command->message_kind <= MESSAGE_EDIT;
+    if (command->metadata.size > 0 && (!has_text || !metadata_is_valid(command->metadata))) {
+        return COMMAND_FAULT_METADATA;
+    }
+    if (!has_text || !link_cards_are_valid(command->link_previews, is_edit)) {
+        return COMMAND_FAULT_LINK_PREVIEWS;
+    }
+    const size_t size = command->extras.size + command->metadata.size + command->link_previews.size;
+    return command->payload.size + size > COMMAND_PAYLOAD_BYTES_MAX ||
+                   size + FRAMING_BYTES > MESSAGE_EXTRAS_BYTES_MAX
+               ? COMMAND_FAULT_PAYLOAD_TOO_LARGE
+               : COMMAND_FINE;
+}
+
 enum command_fault command_check_message(const struct command *command, uint32_t payload_bytes_max)
 {
     if (!command_is_required_text(command->channel_id, COMMAND_ID_BYTES_MAX)) {
@@ -126,12 +150,10 @@ enum command_fault command_check_message(const struct command *command, uint32_t
     if (command->extras.size > 0 && extras_find_error(command) != NULL) {
         return COMMAND_FAULT_EXTRAS;
     }
-    if (command->metadata.size > 0) {
-        if (command->message_kind > MESSAGE_EDIT || !metadata_is_valid(command->metadata)) {
-            return COMMAND_FAULT_METADATA;
-        }
-        if (size + command->metadata.size > COMMAND_PAYLOAD_BYTES_MAX) {
-            return COMMAND_FAULT_PAYLOAD_TOO_LARGE;
+    if (command->metadata.size > 0 || command->link_previews.size > 0) {
+        const enum command_fault fault = check_attached(command);
+        if (fault != COMMAND_FINE) {
+            return fault;
         }
     }
     if ((command->replaced_sequence != 0 || command->erases_earlier) &&

@@ -1,4 +1,4 @@
-/* Changes a channel's metadata, and stores that of a message. */
+/* Changes a channel's metadata, and carries that of a message over to its edits. */
 #include "chat/metadata/apply_metadata.h"
 
 #include "base/errors.h"
@@ -52,18 +52,6 @@ int apply_set_metadata(struct chat *chat, const struct command *command, struct 
 
 /* ---- messages ---- */
 
-static int find_latest_version(struct chat *chat, struct overlay_channel *channel,
-                               uint64_t sequence, struct message **out)
-{
-    const struct record_key key = RECORD_KEY(edit_list_record, apply_life_of(channel), sequence);
-    SCOPED(buf) edits = {};
-    const int rc = apply_get_record(chat, record_key_bytes(&key), &edits);
-    if (edits.size >= sizeof(uint64_t)) {
-        sequence = load_u64(edits.data + edits.size - sizeof(uint64_t));
-    }
-    return rc == 0 ? apply_find_target(chat, channel, sequence, out) : rc;
-}
-
 int apply_inherit_metadata(struct chat *chat, struct overlay_channel *channel, struct command *edit,
                            struct buf *memory)
 {
@@ -72,7 +60,7 @@ int apply_inherit_metadata(struct chat *chat, struct overlay_channel *channel, s
         return 0;
     }
     struct message *latest = NULL;
-    const int rc = find_latest_version(chat, channel, edit->target_sequence, &latest);
+    const int rc = apply_find_latest_version(chat, channel, edit->target_sequence, &latest);
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
@@ -81,23 +69,4 @@ int apply_inherit_metadata(struct chat *chat, struct overlay_channel *channel, s
     edit->metadata = buf_bytes(memory);
     message_unref(latest);
     return buf_failed(memory) ? ERR_NOMEM : 0;
-}
-
-int apply_attach_metadata(struct command *message, struct buf *memory,
-                          enum command_outcome *outcome)
-{
-    if (message->metadata.size == 0) {
-        return 0;
-    }
-    buf_append(memory, message->extras.data, message->extras.size);
-    message_extras_add_metadata(memory, message->metadata);
-    if (buf_failed(memory)) {
-        return ERR_NOMEM;
-    }
-    if (message_extras_are_valid(buf_bytes(memory))) {
-        message->extras = buf_bytes(memory);
-    } else {
-        *outcome = COMMAND_REFUSED;
-    }
-    return 0;
 }

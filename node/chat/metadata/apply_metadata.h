@@ -12,8 +12,5 @@ int apply_set_metadata(struct chat *chat, const struct command *command,
  * before the edit changes anything, with the channel pinned. */
 [[nodiscard]] int apply_inherit_metadata(struct chat *chat, struct overlay_channel *channel,
                                          struct command *edit, struct buf *memory);
-/* Adds the message's metadata to its extras, which become a view of `memory`. */
-[[nodiscard]] int apply_attach_metadata(struct command *message, struct buf *memory,
-                                        enum command_outcome *outcome);
 
 #endif

@@ -99,6 +99,7 @@ static bool is_valid(const struct stream_change *change)
            mention_list_is_valid(change->mentions, 1) &&
            stream_part_of(change->extras) == STREAM_PART_END &&
            !message_extras_are_of_aside(change->extras) &&
+           message_extras_link_previews(change->extras).size == 0 &&
            message_extras_metadata(change->extras).size == 0;
 }
 

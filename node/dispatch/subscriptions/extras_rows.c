@@ -1,16 +1,27 @@
-/* Buttons, subjects, interactions and metadata as protobuf-c messages. */
+/* Buttons, subjects, interactions, link previews and metadata as protobuf-c messages. */
 #include "dispatch/subscriptions/extras_rows.h"
 
 #include "base/unconst.h"
 #include "chat/apps/extras.h"
+#include "chat/link_previews/cards.h"
 #include "chat/metadata/metadata_map.h"
+
+struct preview_rows {
+    Raftogram__V1__LinkPreview rows[LINK_CARDS_MAX];
+    Raftogram__V1__LinkPreview *links[LINK_CARDS_MAX];
+};
+
+static size_t previews_size(const struct message_extras *extras)
+{
+    return extras->link_previews.size > 0 ? sizeof(struct preview_rows) : 0;
+}
 
 size_t extras_rows_size(const struct message_extras *extras)
 {
     const size_t button_bytes = sizeof(Raftogram__V1__Button) + sizeof(Raftogram__V1__Button *);
-    return extras->has_interaction
-               ? sizeof(Raftogram__V1__Interaction)
-               : extras->button_count * button_bytes + metadata_map_size(extras->metadata);
+    return extras->has_interaction ? sizeof(Raftogram__V1__Interaction)
+                                   : extras->button_count * button_bytes + previews_size(extras) +
+                                         metadata_map_size(extras->metadata);
 }
 
 static void fill_rich_parts(const struct message_extras *extras, Raftogram__V1__StoredMessage *row)
@@ -30,6 +41,23 @@ static void fill_rich_parts(const struct message_extras *extras, Raftogram__V1__
     if (extras->layout != NULL) {
         row->form_case = RAFTOGRAM__V1__STORED_MESSAGE__FORM_LAYOUT;
         row->layout = unconst(extras->layout);
+    }
+}
+
+static void fill_previews(struct bytes list, struct preview_rows *space,
+                          Raftogram__V1__StoredMessage *row)
+{
+    struct link_card card;
+    for (size_t i = 0; i < LINK_CARDS_MAX && link_cards_next(&list, &card); i++) {
+        Raftogram__V1__LinkPreview *preview = space->links[i] = &space->rows[i];
+        raftogram__v1__link_preview__init(preview);
+        preview->url = unconst(card.url);
+        preview->title = unconst(card.title);
+        preview->description = unconst(card.description);
+        preview->site_name = unconst(card.site_name);
+        preview->image = (ProtobufCBinaryData){card.image.size, unconst(card.image.data)};
+        row->link_previews = space->links;
+        row->n_link_previews = i + 1;
     }
 }
 
@@ -76,7 +104,21 @@ void extras_rows_fill(const struct message_extras *extras, void *space,
         button->value = unconst(extras->buttons[i].value);
         button->style = (Raftogram__V1__Button__Style)extras->buttons[i].style;
     }
-    metadata_map_fill(extras->metadata, (void *)(row->buttons + extras->button_count), &row->base);
+    void *rest = (void *)(row->buttons + extras->button_count);
+    fill_previews(extras->link_previews, rest, row);
+    metadata_map_fill(extras->metadata, (char *)rest + previews_size(extras), &row->base);
+}
+
+void extras_rows_omit_images(Raftogram__V1__StoredMessage *row)
+{
+    for (size_t i = 0; i < row->n_link_previews; i++) {
+        Raftogram__V1__LinkPreview *preview = row->link_previews[i];
+        if (preview->image.len > 0) {
+            preview->image.len = 0;
+            preview->omission_case = RAFTOGRAM__V1__LINK_PREVIEW__OMISSION_HAS_IMAGE;
+            preview->has_image = true;
+        }
+    }
 }
 
 void extras_rows_take_edit(Raftogram__V1__StoredMessage *row,
@@ -88,6 +130,8 @@ void extras_rows_take_edit(Raftogram__V1__StoredMessage *row,
     row->buttons = edit->buttons;
     row->form_case = edit->form_case;
     row->layout = edit->layout;
+    row->n_link_previews = edit->n_link_previews;
+    row->link_previews = edit->link_previews;
     row->n_metadata = edit->n_metadata;
     row->metadata = edit->metadata;
     row->streaming_case = RAFTOGRAM__V1__STORED_MESSAGE__STREAMING__NOT_SET;

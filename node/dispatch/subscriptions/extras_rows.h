@@ -10,7 +10,9 @@ size_t extras_rows_size(const struct message_extras *extras);
 /* `space` has extras_rows_size() bytes. The texts stay views. */
 void extras_rows_fill(const struct message_extras *extras, void *space,
                       Raftogram__V1__StoredMessage *row);
-/* Gives an original the mentions, buttons, layout and metadata of its latest edit, as views. */
+/* Gives its link previews has_image in place of their images. */
+void extras_rows_omit_images(Raftogram__V1__StoredMessage *row);
+/* Gives an original the mentions and the extras of its latest edit, as views. */
 void extras_rows_take_edit(Raftogram__V1__StoredMessage *row,
                            const Raftogram__V1__StoredMessage *edit);
 

@@ -21,5 +21,9 @@ Raftogram__V1__File *file_row_fill(struct file_row *row, const struct message_fi
     row->message.name = copy_text(row->name, file->name);
     row->message.content_type = copy_text(row->content_type, file->content_type);
     row->message.size = file->size_bytes;
+    if (file->duration_ms != 0) {
+        row->message.recording_case = RAFTOGRAM__V1__FILE__RECORDING_DURATION_MS;
+        row->message.duration_ms = file->duration_ms;
+    }
     return &row->message;
 }

@@ -25,6 +25,8 @@ void accounts_respond_result(struct work *work);
 /* In prepare(): refuses an image that may not be a picture. An empty one passes. False: the call
  * has been ended. */
 bool accounts_check_image(struct work *work, const char *field, struct bytes image);
+/* Returns NULL if it passes, or what follows the field's name in the error. */
+const char *accounts_find_image_problem(struct bytes data);
 /* Returns the content type of a picture; NULL if it is none. */
 const char *accounts_image_type(struct bytes image);
 

@@ -7,19 +7,51 @@
 #include "services/accounts/account_calls.h"
 #include "services/accounts/avatar_name.h"
 #include "services/guests/guests.h"
+#include "services/profiles/profiles.h"
 
 #include <string.h>
 
 /* A small file can describe an image that fills the memory of everyone who sees it. */
 #define AVATAR_PIXELS_MAX 2048 /* on each side */
 
+/* A name alone has an older command, which needs no finalized upgrade. */
 static bool set_profile_prepare(struct work *work)
 {
     const Raftogram__V1__SetProfileRequest *request = (const void *)work->call->request;
     struct account_work *task = accounts_begin(work, ACCOUNT_SET_NAME);
-    const char *name = request->display_name != NULL ? request->display_name : "";
-    return task != NULL && accounts_take_display_name(task, name) &&
-           accounts_take_caller(task) && accounts_encode(task);
+    struct profile_change change = {0};
+    if (task == NULL || !accounts_take_display_name(task, request->display_name) ||
+        !profiles_take(work, request, &change) || !accounts_take_caller(task)) {
+        return false;
+    }
+    if (change.fields == 0) {
+        return accounts_encode(task);
+    }
+    change.fields |= request->display_name[0] != '\0' ? PROFILE_NAME : 0;
+    change.user_id = task->change.user_id;
+    change.name = task->change.name;
+    change.folded = buf_bytes(&task->folded);
+    profile_encode_command(&change, &work->command);
+    work->command.failed |= buf_failed(&task->folded);
+    return work_prepare_encoded(work);
+}
+
+static void respond_profile(struct catch_up *catch_up, const struct dispatch_status *status)
+{
+    accounts_respond_user(CONTAINER_OF(catch_up, struct work, catch_up));
+}
+
+/* The response reads the profile from this node's store, which may be behind the leader's. The
+ * change is committed, so a node that cannot catch up still responds with success. */
+static void set_profile_applied(struct work *work)
+{
+    if (accounts_refuse_result(work)) {
+        return;
+    }
+    work->catch_up.done = respond_profile;
+    if (!catch_up_await(work->dispatch, &work->catch_up)) {
+        accounts_respond_user(work);
+    }
 }
 
 static bool set_status_prepare(struct work *work)
@@ -43,8 +75,11 @@ static bool set_status_prepare(struct work *work)
     return accounts_take_caller(task) && accounts_encode(task);
 }
 
-static const char *find_image_problem(struct bytes data)
+const char *accounts_find_image_problem(struct bytes data)
 {
+    if (data.size == 0) {
+        return NULL;
+    }
     if (data.size > ACCOUNT_AVATAR_BYTES_MAX) {
         return "must be at most 64 KiB";
     }
@@ -59,7 +94,7 @@ static const char *find_image_problem(struct bytes data)
 
 bool accounts_check_image(struct work *work, const char *field, struct bytes image)
 {
-    const char *problem = image.size > 0 ? find_image_problem(image) : NULL;
+    const char *problem = accounts_find_image_problem(image);
     return problem == NULL ||
            work_fail(work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "%s %s", field, problem);
 }
@@ -130,7 +165,7 @@ static void get_avatar_read(struct work *work)
 
 const struct method_row profile_methods[] = {
     METHOD(SET_PROFILE, "SetProfile", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED,
-           set_profile_prepare, accounts_respond_user),
+           set_profile_prepare, set_profile_applied),
     METHOD(SET_STATUS, "SetStatus", ANY_CALLER, METHOD_WRITES, set_status_prepare,
            accounts_respond_user),
     METHOD(SET_AVATAR, "SetAvatar", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED, set_avatar_prepare,

@@ -5,6 +5,7 @@
 #include "base/hex.h"
 #include "base/unconst.h"
 #include "base/utf8.h"
+#include "chat/messages/history.h"
 #include "dispatch/subscriptions/extras_rows.h"
 
 #include <string.h>
@@ -137,7 +138,10 @@ static void fill_current(const struct content *content, const struct stored_mess
     }
     const struct message *latest = content->edit != NULL ? content->edit : content->original;
     const struct bytes extras = message_extras(latest);
-    if (extras.size - message_extras_metadata(extras).size > text_bytes_max) {
+    extras_rows_omit_images(message);
+    if (extras.size - message_extras_link_previews(extras).size -
+            message_extras_metadata(extras).size >
+        text_bytes_max) {
         message->n_buttons = 0;
         message->form_case = RAFTOGRAM__V1__STORED_MESSAGE__FORM__NOT_SET;
     }
@@ -146,11 +150,11 @@ static void fill_current(const struct content *content, const struct stored_mess
     }
     out->held_bytes = message_page_bytes(content->original) +
                       (content->edit != NULL ? message_page_bytes(content->edit) : 0);
-    out->bytes =
-        message_page_bytes(content->original) - content->original->payload_size +
-        message->payload.len + strlen(out->text) + 2 * (size_t)COMMAND_ID_BYTES_MAX +
-        (content->edit != NULL ? message_page_bytes(content->edit) - content->edit->payload_size
-                               : 0);
+    out->bytes = history_bytes_without_images(content->original) - content->original->payload_size +
+                 message->payload.len + strlen(out->text) + 2 * (size_t)COMMAND_ID_BYTES_MAX +
+                 (content->edit != NULL
+                      ? history_bytes_without_images(content->edit) - content->edit->payload_size
+                      : 0);
 }
 
 int current_message_load(struct work *work, const struct channel_info *channel, uint64_t sequence,

@@ -70,6 +70,7 @@ struct dispatch_upload_head {
     struct bytes content_type; /* may be empty */
     uint64_t size;             /* 0: unknown, or empty */
     const void *connection;    /* as in struct dispatch_call */
+    uint32_t duration_ms;      /* 0: it is no recording */
     bool is_import;
     /* Not empty: it replaces the caller's last upload to this node with the same key. */
     struct bytes key;

@@ -89,10 +89,14 @@ static struct dispatch_upload *create(struct dispatch *dispatch,
         memcpy(upload->channel_id, head->channel_id.data, head->channel_id.size);
         random_bytes(upload->id, sizeof(upload->id));
     }
-    const struct message_file file = {upload->id, upload->sha256, 0, head->name,
+    const struct message_file file = {upload->id,
+                                      upload->sha256,
+                                      0,
+                                      head->name,
                                       head->content_type.size > 0
                                           ? head->content_type
-                                          : bytes_of_text("application/octet-stream")};
+                                          : bytes_of_text("application/octet-stream"),
+                                      head->duration_ms};
     file_row_fill(&upload->row, &file);
     return upload;
 }

@@ -82,8 +82,8 @@ static int restore_hash(struct chat *chat, struct dispatch_upload *upload, const
 static int adopt(struct chat *chat, struct dispatch_upload *upload, const struct file *file)
 {
     const struct bytes channel_id = conversation_plain_id(file->channel_id);
-    const struct message_file described = {upload->id, upload->sha256, 0, file->name,
-                                           file->content_type};
+    const struct message_file described = {
+        upload->id, upload->sha256, 0, file->name, file->content_type, (uint32_t)file->duration_ms};
     file_row_fill(&upload->row, &described);
     memcpy(upload->channel_id, channel_id.data, channel_id.size);
     upload->announced_bytes = file_is_open(file) ? file->length_bytes : file->size_bytes;

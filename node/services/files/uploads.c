@@ -340,6 +340,9 @@ static void make_command(struct upload_step *step)
                                      .is_import = upload->is_import,
                                      .attempt = upload->attempt,
                                      .resumption = upload->resumption};
+    if (file_operation_begins(step->operation)) {
+        step->command.duration_ms = upload->row.message.duration_ms;
+    }
 }
 
 /* The request names the channel, for the check of the permission. An import needs `users` instead.

@@ -11,6 +11,7 @@
 #include "dispatch/login/account_fields.h"
 #include "raftogram/v1/import.pb-c.h"
 #include "services/accounts/accounts.h"
+#include "services/link_previews/given_cards.h"
 
 #include <string.h>
 
@@ -40,7 +41,8 @@ struct draft {
     struct buf mentions;
     struct buf reactions;
     struct buf metadata;
-    bool has_metadata; /* in the batch */
+    struct buf cards;
+    bool has_metadata; /* or link previews, in the batch */
 };
 
 static void draft_finish(struct draft *draft)
@@ -50,6 +52,7 @@ static void draft_finish(struct draft *draft)
     buf_finish(&draft->mentions);
     buf_finish(&draft->reactions);
     buf_finish(&draft->metadata);
+    buf_finish(&draft->cards);
 }
 
 static bool take_mentions(struct draft *draft, const Raftogram__V1__Mentioned *given)
@@ -96,6 +99,9 @@ static void add_message(struct draft *draft, const Raftogram__V1__ImportedMessag
     }
     const bool has_mentions = take_mentions(draft, given->mentioned);
     const bool has_valid_metadata = metadata_map_read(&given->base, &draft->metadata) == NULL;
+    const struct given_cards cards = {given->link_previews, given->n_link_previews,
+                                      .text = {given->payload.data, given->payload.len}};
+    const bool has_valid_cards = given_cards_read(&cards, &draft->cards);
     struct import_message message = {
         .id = import_id_bytes(&id),
         .parent_id = is_reply ? import_id_bytes(&parent) : (struct bytes){0},
@@ -107,18 +113,21 @@ static void add_message(struct draft *draft, const Raftogram__V1__ImportedMessag
         .mentions = buf_bytes(&draft->mentions),
         .reactions = buf_bytes(&draft->reactions),
         .metadata = buf_bytes(&draft->metadata),
+        .link_previews = buf_bytes(&draft->cards),
     };
     const bool is_valid = take_files(given, file_ids, &message.file_ids) && has_mentions &&
                           is_key(given->source_key) && (!is_reply || is_key(given->parent_key)) &&
-                          has_valid_metadata && import_message_is_valid(&message);
+                          has_valid_metadata && has_valid_cards &&
+                          import_message_is_valid(&message);
     if (!is_valid || message.payload.size > draft->payload_bytes_max) {
         message = (struct import_message){.refusal = is_valid ? IMPORT_TOO_LARGE : IMPORT_INVALID,
                                           .file_ids = message.file_ids};
     }
     import_message_add(&draft->batch, &message);
-    draft->has_metadata |= message.metadata.size > 0;
+    draft->has_metadata |= message.metadata.size > 0 || message.link_previews.size > 0;
     draft->batch.failed |= buf_failed(&draft->ids) || buf_failed(&draft->mentions) ||
-                           buf_failed(&draft->reactions) || buf_failed(&draft->metadata);
+                           buf_failed(&draft->reactions) || buf_failed(&draft->metadata) ||
+                           buf_failed(&draft->cards);
 }
 
 static bool check_batch(struct work *work, const Raftogram__V1__ImportMessagesRequest *request)

@@ -6,8 +6,10 @@
 #include "chat/messages/history.h"
 #include "dispatch/access/sender_claims.h"
 #include "dispatch/handler.h"
+#include "dispatch/subscriptions/extras_rows.h"
 #include "services/attention/attention.h"
 #include "services/guests/guests.h"
+#include "services/link_previews/given_cards.h"
 #include "services/messages/deletions.h"
 #include "services/messages/extras.h"
 #include "services/messages/layouts.h"
@@ -68,16 +70,18 @@ struct file_ids {
 struct encoded_parts {
     struct buf extras;
     struct buf metadata;
+    struct buf cards;
 };
 
 static void encoded_parts_finish(struct encoded_parts *parts)
 {
     buf_finish(&parts->extras);
     buf_finish(&parts->metadata);
+    buf_finish(&parts->cards);
 }
 
-/* Checks the message, and adds its files, extras and metadata as views of `ids` and `parts`. False:
- * the call has been ended. */
+/* Checks the message, and adds its files and other parts as views of `ids` and `parts`. False: the
+ * call has been ended. */
 static bool complete_message(struct work *work, const Raftogram__V1__SendMessageRequest *request,
                              struct file_ids *ids, struct encoded_parts *parts,
                              struct command *command)
@@ -91,6 +95,14 @@ static bool complete_message(struct work *work, const Raftogram__V1__SendMessage
             return false;
         }
         command->metadata = buf_bytes(&parts->metadata);
+    }
+    if (request->n_link_previews > 0) {
+        const struct given_cards given = {request->link_previews, request->n_link_previews,
+                                          command->payload, bytes_of_text(request->layout)};
+        if (!given_cards_prepare(work, &given, &parts->cards)) {
+            return false;
+        }
+        command->link_previews = buf_bytes(&parts->cards);
     }
     if ((extras_are_given(request) && !extras_prepare(work, request, &parts->extras, command)) ||
         !work_refuse_command(work, command)) {
@@ -321,7 +333,7 @@ enum { QUICK_MESSAGES_MAX = 100, QUICK_BYTES_MAX = 64 << 10 };
 struct history {
     struct message_page *page; /* NULL if it is empty */
     bool has_more;
-    uint64_t scanned_sequence; /* with skip_threads */
+    uint64_t scanned_sequence; /* with a filter */
 };
 
 /* Reads the page that the request's cursor names. */
@@ -331,7 +343,10 @@ static int try_history_page(struct chat *chat, const Raftogram__V1__ReadHistoryR
     size_t limit = work_clamp_limit(request->limit);
     int rc = 0;
     const struct channel_key key = channel_key_of(channel);
-    if (request->before_sequence != 0 && !request->skip_threads) {
+    const struct history_filter filter = {request->skip_threads != 0,
+                                          request->without_preview_images != 0};
+    const bool is_filtered = filter.skips_threads || filter.omits_images;
+    if (request->before_sequence != 0 && !is_filtered) {
         return history_read_before(chat, channel, request->before_sequence, limit, &out->page,
                                    &out->has_more);
     }
@@ -342,12 +357,12 @@ static int try_history_page(struct chat *chat, const Raftogram__V1__ReadHistoryR
     if (request->from_time_unix_ms != 0 && after_sequence < channel->first_sequence) {
         after_sequence = 0; /* whichever is the oldest by then */
     }
-    if (rc == 0 && request->skip_threads) {
+    if (rc == 0 && is_filtered) {
         out->scanned_sequence = request->before_sequence != 0 ? request->before_sequence
                                 : after_sequence != 0         ? after_sequence
                                                               : channel->first_sequence - 1;
-        rc = history_skip_threads(chat, channel, request->before_sequence != 0, limit,
-                                  &out->scanned_sequence, &out->page);
+        rc = history_scan(chat, channel, filter, request->before_sequence != 0, limit,
+                          &out->scanned_sequence, &out->page);
     } else if (rc == 0) {
         rc = after_sequence == 0 ? chat_read_oldest_page(chat, &key, limit, &out->page)
                                  : chat_read_page(chat, &key, after_sequence, limit, &out->page);
@@ -358,6 +373,7 @@ static int try_history_page(struct chat *chat, const Raftogram__V1__ReadHistoryR
 
 static void answer_history(struct work *work, const struct history *history)
 {
+    const Raftogram__V1__ReadHistoryRequest *request = (const void *)work->call->request;
     struct message_page *page = history->page;
     struct stored_messages *messages = page != NULL ? stored_messages_create(page) : NULL;
     if (page != NULL && messages == NULL) {
@@ -368,8 +384,11 @@ static void answer_history(struct work *work, const struct history *history)
     Raftogram__V1__ReadHistoryResponse response = RAFTOGRAM__V1__READ_HISTORY_RESPONSE__INIT;
     response.n_messages = messages != NULL ? messages->count : 0;
     response.messages = messages != NULL ? messages->list : NULL;
+    for (size_t i = 0; request->without_preview_images && i < response.n_messages; i++) {
+        extras_rows_omit_images(response.messages[i]);
+    }
     response.has_more = history->has_more;
-    if (history->has_more && history->scanned_sequence != 0) {
+    if (history->has_more && request->skip_threads && history->scanned_sequence != 0) {
         response.scan_case = RAFTOGRAM__V1__READ_HISTORY_RESPONSE__SCAN_SCANNED_SEQUENCE;
         response.scanned_sequence = history->scanned_sequence;
     }

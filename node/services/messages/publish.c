@@ -339,7 +339,7 @@ static bool may_apply_refuse(struct dispatch_publish *publish, const struct fram
             i > 0 && strcmp(message->channel_id, batch->messages[i - 1]->channel_id) == 0;
         if (may_lack_access(publish, message, &is_asked) || message->target_sequence != 0 ||
             message->kind != RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE || message->n_file_ids > 0 ||
-            extras_are_given(message) ||
+            extras_are_given(message) || message->n_link_previews > 0 ||
             (message->n_metadata > 0 &&
              chat_command_format(publish->dispatch->chat) < COMMAND_END_USERS_FORMAT) ||
             !(is_checked || is_known(publish, message->channel_id) ||

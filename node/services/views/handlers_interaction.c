@@ -64,6 +64,8 @@ static void apply_edit(Raftogram__V1__StoredMessage *row, const Raftogram__V1__S
     row->buttons = edit->buttons;
     row->form_case = edit->form_case;
     row->layout = edit->layout;
+    row->n_link_previews = edit->n_link_previews;
+    row->link_previews = edit->link_previews;
 }
 
 static int describe(const struct content *content, struct reading *reading)

@@ -8,6 +8,7 @@ extern const struct generator apps_generator;
 extern const struct generator attachments_generator;
 extern const struct generator attention_generator;
 extern const struct generator calls_generator;
+extern const struct generator cards_generator;
 extern const struct generator channel_names_generator;
 extern const struct generator channels_generator;
 extern const struct generator cluster_generator;
@@ -23,6 +24,7 @@ extern const struct generator groups_generator;
 extern const struct generator holds_generator;
 extern const struct generator import_generator;
 extern const struct generator invites_generator;
+extern const struct generator keywords_generator;
 extern const struct generator mail_generator;
 extern const struct generator make_private_generator;
 extern const struct generator messages_generator;
@@ -31,6 +33,7 @@ extern const struct generator organization_generator;
 extern const struct generator policy_generator;
 extern const struct generator preferences_generator;
 extern const struct generator preservation_generator;
+extern const struct generator profiles_generator;
 extern const struct generator provisioning_generator;
 extern const struct generator push_generator;
 extern const struct generator renewal_generator;
@@ -60,5 +63,6 @@ const struct generator *const team_generators[] = {
     &preservation_generator,   &attachments_generator,   &provisioning_generator,
     &group_channels_generator, &activity_generator,      &export_generator,
     &rewrites_generator,       &metadata_generator,      &global_hooks_generator,
-    &end_users_generator,      &calls_generator,         NULL,
+    &end_users_generator,      &calls_generator,         &cards_generator,
+    &keywords_generator,       &profiles_generator,      NULL,
 };

@@ -112,6 +112,7 @@ class AsyncClient:
         is_streaming: bool = False,
         erases_earlier: bool = False,
         metadata: Mapping[str, str] | None = None,
+        link_previews: Iterable[pb.LinkPreview] = (),
         timeout: float | None = None,
     ) -> int:
         """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
@@ -122,7 +123,7 @@ class AsyncClient:
         request = session.sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
             mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming, erases_earlier,
-            metadata,
+            metadata, link_previews,
         )  # fmt: skip
         session.sender.add(loop, future, request, timeout)
         return await future
@@ -146,6 +147,7 @@ class AsyncClient:
         is_streaming: bool = False,
         erases_earlier: bool = False,
         metadata: Mapping[str, str] | None = None,
+        link_previews: Iterable[pb.LinkPreview] = (),
         timeout: float | None = None,
     ) -> asyncio.Future[int]:
         """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
@@ -156,7 +158,7 @@ class AsyncClient:
         request = session.sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
             mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming, erases_earlier,
-            metadata,
+            metadata, link_previews,
         )  # fmt: skip
         if not session.sender.add(loop, future, request, timeout):
             try:
@@ -519,12 +521,13 @@ class AsyncClient:
         *,
         name: str = "",
         content_type: str = "",
+        duration_ms: int = 0,
         timeout: float | None = None,
     ) -> pb.File:
         """Stores bytes, the file at a path or a seekable file, for `send(files=...)` to attach.
 
-        `name` defaults to that of the path, and `content_type` to a guess from the name. `timeout` limits the time
-        without progress.
+        `name` defaults to that of the path, and `content_type` to a guess from the name. `duration_ms` is for a
+        recording. `timeout` limits the time without progress.
         """
         with contextlib.ExitStack() as stack:
             if isinstance(source, str | os.PathLike):
@@ -533,7 +536,9 @@ class AsyncClient:
             elif isinstance(source, bytes | bytearray | memoryview):
                 source = io.BytesIO(source)
             content_type = content_type or mimetypes.guess_type(name)[0] or ""
-            header = pb.UploadFileRequest(channel_id=channel_id, name=name, content_type=content_type)
+            header = pb.UploadFileRequest(
+                channel_id=channel_id, name=name, content_type=content_type, duration_ms=duration_ms
+            )
             return await _files.upload(self._cluster, header, source, self._timeout_or_default(timeout))
 
     async def download(self, file_id: str, *, timeout: float | None = None) -> bytes:

@@ -26,7 +26,7 @@ from raftogram._stubs import StubChannel
 from raftogram._subscription import AsyncSubscription
 from raftogram._tls import TLS
 from raftogram.v1 import apps_pb2
-from raftogram.v1.messaging_pb2 import Button, File
+from raftogram.v1.messaging_pb2 import Button, File, LinkPreview
 
 
 def _background() -> Background:
@@ -329,6 +329,7 @@ class Client:
         is_streaming: bool = False,
         erases_earlier: bool = False,
         metadata: Mapping[str, str] | None = None,
+        link_previews: Iterable[LinkPreview] = (),
         timeout: float | None = None,
     ) -> int:
         """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
@@ -336,7 +337,7 @@ class Client:
         request = sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
             mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming, erases_earlier,
-            metadata,
+            metadata, link_previews,
         )  # fmt: skip
         with _awaited() as future:
             sender.add(loop, future, request, timeout)
@@ -361,6 +362,7 @@ class Client:
         is_streaming: bool = False,
         erases_earlier: bool = False,
         metadata: Mapping[str, str] | None = None,
+        link_previews: Iterable[LinkPreview] = (),
         timeout: float | None = None,
     ) -> concurrent.futures.Future[int]:
         """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
@@ -368,7 +370,7 @@ class Client:
         request = sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
             mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming, erases_earlier,
-            metadata,
+            metadata, link_previews,
         )  # fmt: skip
         try:
             if not sender.add(loop, future, request, timeout):

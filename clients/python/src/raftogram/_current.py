@@ -11,7 +11,7 @@ def stands(message: Message) -> bool:
 
 
 async def apply_edits(cluster: Cluster, messages: list[Message], timeout: float | None) -> None:
-    """Gives the messages of one page the payloads, mentions, buttons, layouts and metadata of their latest edits."""
+    """Gives the messages of one page the content of their latest edits."""
     targets = {message.sequence: message for message in messages if stands(message) and message.interaction is None}
     if not targets:
         return
@@ -30,6 +30,7 @@ def _apply(message: Message, edit: pb.StoredMessage) -> None:
     editor_id = edit.sender_id or edit.author_id
     message.payload, message.buttons = edit.payload, tuple(edit.buttons)
     message.layout, message.is_streaming = edit.layout, False
+    message.link_previews = tuple(edit.link_previews)
     message.mentioned = edit.mentioned if edit.HasField("mentioned") else None
     message.metadata = dict(edit.metadata) or message.metadata
     message.editor_id = editor_id if editor_id != message.author_id or message.is_from_hook else ""

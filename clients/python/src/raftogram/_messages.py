@@ -95,6 +95,8 @@ class Message:
     is_rewritten: bool = dataclasses.field(default=False, kw_only=True)
     # The application's own data. Where `payload` is the current text, that of the latest edit that has any.
     metadata: dict[str, str] = dataclasses.field(default_factory=dict, kw_only=True)
+    # Where `payload` is the current text, those of the latest edit.
+    link_previews: tuple[pb.LinkPreview, ...] = dataclasses.field(default=(), kw_only=True)
 
     @property
     def text(self) -> str:
@@ -158,6 +160,7 @@ def to_message(channel_id: str, stored: pb.StoredMessage) -> Message:
         is_stream_end=stored.is_stream_end,
         is_rewritten=stored.is_rewritten,
         metadata=dict(stored.metadata),
+        link_previews=tuple(stored.link_previews),
     )
 
 

@@ -103,6 +103,7 @@ class Sender:
         is_streaming: bool = False,
         erases_earlier: bool = False,
         metadata: Mapping[str, str] | None = None,
+        link_previews: Iterable[pb.LinkPreview] = (),
     ) -> pb.SendMessageRequest:
         kind = by_name(Kind, kind) if isinstance(kind, str) else kind
         if payload is None and kind != Kind.DELETE and not files:  # protobuf would take it for an empty payload.
@@ -130,6 +131,8 @@ class Sender:
             request.erases_earlier = True
         if metadata:
             request.metadata.update(metadata)
+        if link_previews:
+            request.link_previews.extend(link_previews)
         return request
 
     def add(
