@@ -33,7 +33,7 @@ class Section(goals.Section):
                                            "links": lambda: self.measure("slow_site.mjs")}, say)
 
 
-REPORT = goals.Report("previews", lambda _: "Twelve 12-megapixel photos at preview=800, compared to vipsthumbnail; links", [
+REPORT = goals.Report("previews", lambda _: "Twelve 12-megapixel photos at preview=800 beside vipsthumbnail; links", [
     Comparison("photos", "CPU time of node and decoders, ms", lambda run: (run["vipsMs"], run["previewsMs"]), 1, 0),
     Amount("photos", "size, kB", "kilobytes", 1500),
     Amount("photos", "CPU time for twelve images of one pixel, ms", "startsMs"),

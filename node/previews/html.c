@@ -18,13 +18,13 @@ enum field {
     DESCRIPTION,
     CONTENT_TYPE,
     REFRESH,
-    NAMED_FIELDS,
-    TITLE = NAMED_FIELDS,
+    TITLE,
     CHARSET,
     BASE,
     PASSWORD,
     FIELDS,
 };
+#define NAMED_FIELDS (REFRESH + 1) /* by a <meta> */
 
 static const char *const meta_names[NAMED_FIELDS] = {
     "og:title",      "og:description", "og:site_name", "og:image", "twitter:title",

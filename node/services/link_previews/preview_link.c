@@ -173,7 +173,8 @@ static struct buf make_picture(struct fetching *fetching)
 
 static char *url_of(const struct work *work)
 {
-    return ((const Raftogram__V1__PreviewLinkRequest *)(const void *)work->call->request)->url;
+    const Raftogram__V1__PreviewLinkRequest *request = (const void *)work->call->request;
+    return request->url;
 }
 
 static void run(void *context)
