@@ -22,13 +22,18 @@ make_demo() {
 
 # The functions below share fill_demo's variables: the node's address `http`, and `tokens` by account.
 
-# demo_call ACCOUNT METHOD JSON: prints the response. Without an account, the call has no credential.
-demo_call() {
+# demo_post ACCOUNT PATH TYPE: posts its input, and prints the response. Without an account, it has no credential.
+demo_post() {
     local response
-    response=$(curl -sS --fail-with-body --noproxy '*' -m 60 --retry 5 "http://$http/raftogram.v1.$2" \
-        -H 'content-type: application/json' -H @<([[ -z $1 ]] || echo "authorization: Bearer ${tokens[$1]}") \
-        --data-binary @- <<<"$3") || fail "run: $2 failed for the sample company: $response"
+    response=$(curl -sS --fail-with-body --noproxy '*' -m 60 --retry 5 "http://$http/$2" \
+        -H "content-type: $3" -H @<([[ -z $1 ]] || echo "authorization: Bearer ${tokens[$1]}") \
+        --data-binary @-) || fail "run: $2 failed for the sample company: $response"
     printf '%s\n' "$response"
+}
+
+# demo_call ACCOUNT METHOD JSON
+demo_call() {
+    demo_post "$1" "raftogram.v1.$2" application/json <<<"$3"
 }
 
 # demo_value NAME ACCOUNT METHOD JSON: prints the response's first string of that name.
@@ -59,8 +64,18 @@ import_demo() {
     rm -r "$export"
 }
 
+# demo_upload ACCOUNT CHANNEL NAME:TYPE[:MILLISECONDS]: prints the id of the file.
+demo_upload() {
+    local name type duration response pattern='"fileId": ?"([^"]+)"'
+    IFS=: read -r name type duration <<<"$3"
+    response=$(demo_post "$1" "v1/files?channel=$2&name=$name${duration:+&durationMs=$duration}" "$type" \
+        <"$DEMO_SOURCE/files/$name") || exit
+    [[ $response =~ $pattern ]] || fail "run: the upload of $name has no id"
+    printf '%s\n' "${BASH_REMATCH[1]}"
+}
+
 send_unread() {
-    local channel author place text code others thread sequence last
+    local channel author place text code others fields sequence last
     while IFS='|' read -r channel author place text; do
         [[ $channel != '#'* ]] || continue
         if [[ -z ${tokens[$author]:-} ]]; then
@@ -71,15 +86,19 @@ send_unread() {
             others=${channel#@}
             channel=$(demo_value channelId "$author" Messenger/OpenDirect "{\"userIds\":[\"${others// /\",\"}\"]}")
         fi
-        thread=
+        fields=
         if [[ $place == thread ]]; then
-            thread=,\"inThread\":true,\"targetSequence\":$(demo_value sequence "$author" Messenger/ListPins "{\"channelId\":\"$channel\"}")
+            fields=,\"inThread\":true,\"targetSequence\":$(demo_value sequence "$author" Messenger/ListPins "{\"channelId\":\"$channel\"}")
         elif [[ $place == reaction ]]; then
-            thread=,\"kind\":\"REACTION\",\"targetSequence\":$last
+            fields=,\"kind\":\"REACTION\",\"targetSequence\":$last
+        elif [[ $place == *.json ]]; then
+            fields=,\"linkPreviews\":[$(<"$DEMO_SOURCE/$place")]
+        elif [[ $place == *:* ]]; then
+            fields=,\"fileIds\":[\"$(demo_upload "$author" "$channel" "$place")\"]
         fi
         ((++sent))
         sequence=$(demo_value sequence "$author" Messenger/SendMessage \
-            "{\"channelId\":\"$channel\",\"clientMessageId\":\"demo-$sent\",\"text\":\"$text\"$thread}")
+            "{\"channelId\":\"$channel\",\"clientMessageId\":\"demo-$sent\",\"text\":\"$text\"$fields}")
         [[ $place == reaction ]] || last=$sequence
     done <"$DEMO_SOURCE/unread.txt"
 }
@@ -103,6 +122,18 @@ set_up_organization() {
         "mentioningEveryone":"RESTRICTED","curating":"RESTRICTED","posterIds":["olivia-hart"]}}'
 }
 
+set_up_people() {
+    demo_call "$DEMO_LOGIN" Accounts/SetProfile '{"title":"Head of product","pronouns":"she/her"}'
+    demo_call yusuf-demir Accounts/SetProfile '{"title":"Backend engineer","pronouns":"he/him","phone":"+44 20 7946 0958"}'
+    demo_call aisha-bello Accounts/SetProfile '{"title":"Payments lead","pronouns":"she/her"}'
+    demo_call carla-duarte Accounts/SetProfile '{"title":"Product designer"}'
+    demo_call fatima-khan Accounts/SetProfile '{"title":"Support lead"}'
+    demo_call carla-duarte Accounts/SetStatus '{"text":"🎨 Testing the checkout with owners"}'
+    demo_call "$DEMO_LOGIN" Accounts/SetNotifications '{"settings":{"keywords":{"words":["vouchers","runbook"]}}}'
+    demo_call "$DEMO_LOGIN" Messenger/ScheduleMessage '{"isReminder":true,"message":{"text":"Stand-up in five minutes"},
+        "sendUnixMs":"'"$(date -u -d 'next monday 09:25' +%s)"'000","repeat":{"weekdays":[1,2,3,4,5],"timeZone":"UTC"}}'
+}
+
 # fill_demo HTTP_ADDRESS GRPC_ADDRESSES: brings the sample company into the empty cluster.
 fill_demo() {
     local http=$1 sent=0
@@ -110,9 +141,12 @@ fill_demo() {
     demo_register "$DEMO_LOGIN" "$(<"$RUN_DEMO/setup-code")" 'Maya Okafor'
     import_demo "$2"
     set_up_organization >/dev/null
+    # On only for the sample's own preview, so that the nodes fetch nothing unless the user turns them on.
+    demo_call "$DEMO_LOGIN" Accounts/SetLinkPreviews '{"isEnabled":true}' >/dev/null
     send_unread
+    demo_call "$DEMO_LOGIN" Accounts/SetLinkPreviews '{"isEnabled":false}' >/dev/null
     star_conversations
-    demo_call carla-duarte Accounts/SetStatus '{"text":"🎨 Testing the checkout with owners"}' >/dev/null
+    set_up_people >/dev/null
     touch "$RUN_DEMO/complete"
 }
 

@@ -14,7 +14,7 @@ const ROUNDS_MAX = 100;
 const PREFETCH_MS = 3000; // after which the offline copy has asked for its previews
 const PHOTOS = 12;
 const KEPT_MAX = 40; // conversations
-const [HOME, OTHER] = ['general', 'incidents'];
+const [HOME, OTHER] = ['general', 'marketing'];
 
 const {
   values: { trace },

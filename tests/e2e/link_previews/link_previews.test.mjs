@@ -156,7 +156,7 @@ test('an edit keeps the cards of its links with their pictures, and the author c
   await rowOf(page, 'three').waitFor();
   await page.press(BOX, 'ArrowUp');
   await see(page, IN_BOX, 'three');
-  await page.fill(BOX, `now ${site.url}one ${site.url}two ${site.url}new`);
+  await page.fill(BOX, `now ${site.url}one ${site.url}two ${site.url}new `);
   await see(page, IN_BOX, 'About new');
   await page.press(BOX, 'Enter');
   const row = rowOf(page, 'now');
@@ -234,7 +234,7 @@ test('an edit keeps a card without a picture while previews are off', async () =
 });
 
 test('a long link is drawn short with its whole host, and is copied whole', async () => {
-  const page = await openNew('long', PHONE);
+  const page = await openNew('long', { viewport: PHONE.viewport });
   const host = 'grafana.monitoring.eu-west-1.fernwick.example';
   const url = `https://${host}/d/checkout/latency?${'var-service=payments&'.repeat(20)}to=now`;
   await scene.bob.send({ channelId: 'long', text: url });
