@@ -1,12 +1,15 @@
-"""The section `push`: a mention of everyone to thousands of devices, what it costs others, and the leader's loss."""
+"""The section `push`: a mention of everyone to thousands of devices, what it costs others, what keywords cost a send,
+and the leader's loss."""
 
 import argparse
 import base64
 import contextlib
 import itertools
+import json
 import math
 import secrets
 import signal
+import statistics
 import time
 from collections.abc import Callable, Iterator
 
@@ -17,10 +20,10 @@ import nginx_server
 from clusters import Failure
 from connection_clients import Result
 from goals import Amount, Comparison
-from plain_clients import Service, running
+from plain_clients import MESSENGER, Service, running
 from webhook_clients import LoggingReceiver
 
-ROWS = ("everyone", "sends", "failover")
+ROWS = ("everyone", "sends", "keywords", "failover")
 ACCOUNTS = "/raftogram.v1.Accounts/"
 DEVICES = 5000
 QUICK_DEVICES = 500
@@ -28,6 +31,10 @@ DEVICES_EACH = 10  # of one person: a session costs a password hash
 DELAY_SECONDS = 2
 SLICE_SECONDS = 1
 SLICE_PUSHES = 15_000  # enough to outlast a slice
+KEYWORD_PEOPLE = 1000
+KEYWORDS_EACH = 20
+KEYWORD_SENDS = 3000
+KEYWORD_TEXT = "The rollout of PAY-412 is done on two nodes, and I will look at the third one after lunch. Any doubts?"
 # The browser's key in the example of RFC 8291. Nothing is decrypted here.
 POINT = "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"
 
@@ -144,6 +151,40 @@ class Section(goals.Section):
         return [{case.__name__: case() for case in cases[number % 3:] + cases[:number % 3]}
                 for number in range(self.arguments.rounds)]
 
+    def keywords(self, team: Team) -> list[Result]:
+        """The leader matches each message for push and for a watcher. Some keywords begin with its words."""
+        channel_id, cluster = team.channel(), team.service.cluster
+        people = []
+        for number in range(KEYWORD_PEOPLE):
+            team.call(team.admin, "CreateBot", {"userId": f"k{number}", "roles": ["member"]}, ACCOUNTS)
+            people.append(team.call(team.admin, "CreateToken", {"userId": f"k{number}"}, ACCOUNTS)["token"])
+            team.call(people[-1], "JoinChannel", {"channelId": channel_id})
+
+        def send(count: int) -> Result:
+            for number, token in enumerate(people):
+                words = [f"{('topic', 'PAY-9', 'the ')[place % 3]}{number}{place:02}" for place in range(count)]
+                team.call(token, "SetNotifications", {"settings": {"keywords": {"words": words}}}, ACCOUNTS)
+            request, seconds = {"channelId": channel_id, "text": KEYWORD_TEXT}, []
+            team.call(team.admin, "SendMessage", request)  # which has the leader load the keywords
+            time.sleep(DELAY_SECONDS + goals.SETTLE_SECONDS)
+            cpu_before = sum(cluster.cpu_seconds())
+            with contextlib.closing(team.service.client(team.admin)) as client:
+                for _ in range(KEYWORD_SENDS):
+                    began = time.perf_counter()
+                    client.call("SendMessage", request)
+                    seconds.append(time.perf_counter() - began)
+            time.sleep(DELAY_SECONDS + goals.SETTLE_SECONDS)
+            return {"p50": statistics.median(seconds) * 1e6,
+                    "cpu": (sum(cluster.cpu_seconds()) - cpu_before) / KEYWORD_SENDS * 1e6}
+
+        with contextlib.closing(team.service.client(people[0])) as watcher:
+            body = json.dumps({"joinedOnly": True}).encode()
+            watcher.request(f"{MESSENGER}WatchChannels", len(body).to_bytes(5) + body, "application/connect+json")
+            with watcher.response():
+                cases = [("without", 0), ("with", KEYWORDS_EACH)]
+                return [{name: send(count) for name, count in cases[::-1 if number % 2 else 1]}
+                        for number in range(self.arguments.rounds)]
+
     def failover(self, team: Team) -> list[Result]:
         service = team.service
         losses: list[Result] = []
@@ -167,7 +208,7 @@ class Section(goals.Section):
         with self.team(nginx, devices) as team:
             rows: dict[str, Callable[[], list[Result]]] = {
                 "everyone": lambda: self.everyone(team), "sends": lambda: self.sends(team),
-                "failover": lambda: self.failover(team)}
+                "keywords": lambda: self.keywords(team), "failover": lambda: self.failover(team)}
             chosen = {row: rows[row] for row in ROWS if row in self.arguments.push_rows}
             return {"devices": devices, **goals.run_rows("push", chosen, say)}
 
@@ -181,6 +222,10 @@ REPORT = goals.Report("push", title, [
     Amount("everyone", "from the end of the delay to the last request, s", "seconds", 10, 2, relation="at most"),
     Comparison("sends", "while pushing, p99 ms", lambda run: (run["quiet"], run["pushing"]), 1.5),
     Comparison("sends", "with a service that hangs, p99 ms", lambda run: (run["quiet"], run["dead"]), 1.5),
+    Comparison("keywords", "a send with 20 keywords for each of 1,000 people, p50 us",
+               lambda run: (run["without"]["p50"], run["with"]["p50"]), 1.05, 0),
+    Comparison("keywords", "the same, CPU us of all nodes",
+               lambda run: (run["without"]["cpu"], run["with"]["cpu"]), 1.05, 0),
     Amount("failover", "devices missed after kill -9 during the delay", "missed", 0, 0, is_once=True,
            relation="at most"),
     Amount("failover", "from the send to the last request, s", "seconds", digits=2),

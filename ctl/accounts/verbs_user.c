@@ -11,6 +11,7 @@
 #include "hooks/affected_hooks.h"
 #include "mail/relay_calls.h"
 #include "people/leavers.h"
+#include "profiles/profiles.h"
 #include "second_factor/code.h"
 #include "verbs.h"
 
@@ -259,6 +260,7 @@ static int show(struct cluster *cluster, const struct arguments *arguments)
             accounts_add_user(&table, response->users[i]);
         }
         table_print(&table);
+        profiles_print(response->users[0]);
     }
     return code;
 }
@@ -422,7 +424,6 @@ static int reset_password(struct cluster *cluster, const struct arguments *argum
 static int set_name(struct cluster *cluster, const struct arguments *arguments)
 {
     Raftogram__V1__SetProfileRequest request = RAFTOGRAM__V1__SET_PROFILE_REQUEST__INIT;
-    request.name_case = RAFTOGRAM__V1__SET_PROFILE_REQUEST__NAME_DISPLAY_NAME;
     request.display_name = arguments->operands[1];
     return change_user(cluster, arguments, "SetProfile", NULL, &request.base);
 }
@@ -487,13 +488,17 @@ static int run_user(struct cluster *cluster, const struct arguments *arguments)
         {"link", "USER SUBJECT", 2, 2, 0, link_identity},
         {"reset", "USER", 1, 1, OPTION(TTL) | OPTION(EMAIL) | OPTION(MAIL), reset_password},
         {"name", "NAME", 1, 1, 0, set_name},
+        {"title", "TEXT", 1, 1, 0, profiles_set},
+        {"pronouns", "TEXT", 1, 1, 0, profiles_set},
+        {"phone", "NUMBER", 1, 1, 0, profiles_set},
         {"password", "no argument", 0, 0, OPTION(PASSWORD_FILE) | OPTION(CODE), change_password},
     };
     const struct action *action =
         action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
     if (action == NULL) {
         complain("user takes list, show, roles, guest, unguest, disable, block, enable, erase, "
-                 "bot, create, link, reset, name or password; see raftogramctl user -h");
+                 "bot, create, link, reset, name, title, pronouns, phone or password; see "
+                 "raftogramctl user -h");
         return EXIT_USAGE;
     }
     return action_run(action, cluster, arguments);
@@ -507,6 +512,7 @@ const struct verb verb_user = {
         "For everyone:\n"
         "  show USER                        shows an account\n"
         "  name NAME                        sets your display name\n"
+        "  title|pronouns|phone TEXT        sets that part of your profile; '' removes it\n"
         "  password [-password-file FILE]   changes your password, and ends your other tokens;\n"
         "                                   a file or pipe has two lines: current, new\n"
         "  password -code CODE              with the code of your second factor\n"
@@ -548,6 +554,6 @@ const struct verb verb_user = {
                OPTION(YES),
     .first_operand =
         "list|show|roles|guest|unguest|disable|block|enable|erase|bot|create|link|reset|name|"
-        "password",
+        "title|pronouns|phone|password",
     .run = run_user,
 };

@@ -128,6 +128,8 @@ void mcp_show_user_profile(struct mcp_call *call, json_t *item, const Raftogram_
 {
     mcp_show_string(call, item, "userId", user->user_id);
     mcp_show_string(call, item, "displayName", user->display_name);
+    mcp_show_string(call, item, "title", user->job_case != 0 ? user->title : "");
+    mcp_show_string(call, item, "pronouns", user->form_of_address_case != 0 ? user->pronouns : "");
     mcp_show_flag(call, item, "isBot", user->is_bot);
     mcp_show_flag(call, item, "isGuest", user->is_guest);
     mcp_show_flag(call, item, "isDisabled", user->is_disabled);

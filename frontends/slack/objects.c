@@ -119,16 +119,21 @@ static json_t *name_parts_json(const char *name)
 static json_t *profile_json(const Raftogram__V1__User *user, const char *name, const char *base_url)
 {
     json_t *profile = json_pack(
-        "{so,so,so,so,so,ss,sI,ss,ss,ss,ss,ss,s[],s{}}", "real_name", slack_name_json(name),
+        "{so,so,so,so,so,ss,sI,so,so,ss,ss,ss,s[],s{}}", "real_name", slack_name_json(name),
         "real_name_normalized", slack_name_json(name), "display_name", slack_name_json(name),
         "display_name_normalized", slack_name_json(name), "status_text",
         slack_plain_json(user->status != NULL ? user->status->text : ""), "status_emoji", "",
         "status_expiration",
-        (json_int_t)(user->status != NULL ? user->status->until_unix_ms / 1000 : 0), "title", "",
-        "phone", "", "team", SLACK_TEAM_ID, "skype", "", "status_text_canonical", "",
-        "status_emoji_display_info", "fields");
+        (json_int_t)(user->status != NULL ? user->status->until_unix_ms / 1000 : 0), "title",
+        slack_name_json(user->job_case != 0 ? user->title : ""), "phone",
+        slack_name_json(user->contact_case != 0 ? user->phone : ""), "team", SLACK_TEAM_ID, "skype",
+        "", "status_text_canonical", "", "status_emoji_display_info", "fields");
     profile = slack_merge(profile, name_parts_json(name));
     profile = slack_merge(profile, picture_json(user->avatar_url, base_url));
+    if (user->form_of_address_case != 0) {
+        profile =
+            slack_merge(profile, json_pack("{so}", "pronouns", slack_name_json(user->pronouns)));
+    }
     if (user->email[0] != '\0') {
         profile = slack_merge(profile, json_pack("{so}", "email", slack_name_json(user->email)));
     }

@@ -11,6 +11,7 @@ import { mail } from '../mail/mail.js';
 import { avatar, nameElement } from '../people/names.js';
 import { pictureEditor } from './picture_editor.js';
 import { notificationsTab } from '../notifications/settings_tab.js';
+import { detailsSection } from '../profiles/profile_form.js';
 import { statusSection } from './status_form.js';
 import { openTabbedDialog, section } from '../lib/tabbed_dialog.js';
 import { TokenList, apiTokenSections } from './token_list.js';
@@ -190,7 +191,14 @@ export async function openAccountDialog(options) {
     action: button(t('Log out'), onLogout),
     first: signOn || isForAddress ? 1 : 0,
     tabs: [
-      { label: t('Profile'), render: () => [profileSection(options), statusSection(options)] },
+      {
+        label: t('Profile'),
+        render: () => [
+          profileSection(options),
+          statusSection(options),
+          detailsSection(() => directory.account(options.userId)),
+        ],
+      },
       { label: t('Login|noun'), render: (show) => loginSections(options, show) },
       {
         label: t('Sessions'),

@@ -87,6 +87,14 @@ export class Notices {
     inbox.isBusy = false;
   }
 
+  // A channel keeps one notification, so a message that also mentions the user makes no second one.
+  async tellKeyword({ channelId, message }, channels) {
+    const [channel, progress] = [channels.get(channelId), this.#progress.get(channelId)];
+    const isInView = isAttended() && channelId === this.#openChannelId;
+    if (message.isThreadOnly) await this.#tellItem({ channelId, message, text: message.text, reason: 'KEYWORD' }, channels);
+    else if (channel && progress && areNoticesOn() && !isInView) await this.#tell(channel, progress, [{ ...message, hasKeyword: true }], Number(message.sequence));
+  }
+
   async #tellItem({ channelId, message, text, editorId, reason }, channels) {
     const isMuted = this.#memory.isMuted(channelId);
     const tellsAll = channels.get(channelId)?.isDirect || (this.#memory.noticeLevelIn(channelId) === 'all' && !isAttended());
@@ -107,7 +115,7 @@ export class Notices {
     const author = nameText(authorOf(message));
     const label = labelOf({ name: channels.nameOf(channelId), isPrivate: channels.isPrivate(channelId) });
     const body = bodyOf(author, excerptText(messageExcerpt({ message: { ...message, text }, editorId }, TEXT_MAX)));
-    const title = reason === 'REPLY' ? t('{name} replies in {channel}', { name: author, channel: label }) : t('{name} mentions you in {channel}', { name: author, channel: label });
+    const title = reason === 'KEYWORD' ? label : reason === 'REPLY' ? t('{name} replies in {channel}', { name: author, channel: label }) : t('{name} mentions you in {channel}', { name: author, channel: label });
     const notice = this.#notify(title, { body, tag: place, data: place });
     this.#inboxShown.set(place, { channelId, notice, text });
   }
@@ -217,6 +225,7 @@ export class Notices {
       const done = Math.max(all, this.#readUpTo(channel));
       const wantsAll = this.#memory.noticeLevelIn(channelId) === 'all' && !isAttended();
       const message = Number(mention?.sequence) > done ? mention
+        : news[0].hasKeyword && Number(news[0].sequence) > done ? news[0]
         : wantsAll && Number(news[0].sequence) > Math.max(done, ordinary) ? news[0] : null;
       if (message) await this.#claims.claim(me, channelId, 'all', Number(news[0].sequence));
       return message;

@@ -4,7 +4,7 @@ import { isEqual } from '../store/effects.js';
 
 /** @typedef {{weekday: number, fromMinute: number, toMinute: number}} Hours */
 /** @typedef {{timeZone: string, hours: Hours[]}} Schedule */
-/** @typedef {Schedule & {isMailOff: boolean, language?: string}} Settings */
+/** @typedef {Schedule & {isMailOff: boolean, language?: string, keywords?: {words: string[]}}} Settings */
 
 const DAY_MINUTES = 1440;
 const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun']; // not translated: compared with the names in en-US
@@ -48,11 +48,13 @@ export function withChange(now, { before, after }) {
   const byDay = WEEKDAYS.flatMap((_, i) =>
     merged(({ hours }) => joinAtMidnight(hours).filter(({ weekday }) => weekday === i + 1)),
   );
+  const keywords = merged((settings) => settings.keywords);
   const isSwitched = [now.hours, before.hours, after.hours, byDay].some(({ length }) => length === 0); // no hours mean all hours
   return {
     isMailOff: merged(({ isMailOff }) => isMailOff),
     timeZone: merged(({ timeZone }) => timeZone) || after.timeZone,
     hours: isSwitched ? merged(({ hours }) => hours) : splitAtMidnight(byDay),
+    ...(keywords && { keywords }),
   };
 }
 

@@ -1,7 +1,8 @@
-// The account's settings for mail about missed messages, and its hours.
+// The account's keywords, its settings for mail about missed messages, and its hours.
 import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form } from '../lib/forms.js';
 import { joinAtMidnight, loadSettings, splitAtMidnight, withChange } from './hours.js';
+import { keywordsField } from '../keywords/keywords_field.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { deviceZone } from '../lib/times.js';
 import { promptly, queuedNote, whenConnected } from '../lib/connection.js';
@@ -97,9 +98,10 @@ function zoneChoice(saved) {
 
 /**
  * @param {Options} options
- * @param {{isMailOff: boolean, timeZone: string, hours: Hours[]}} settings
+ * @param {import('./hours.js').Settings} settings
  */
-function settingsForm({ user, hasMail }, { isMailOff, timeZone, hours }) {
+function settingsForm({ user, hasMail }, { isMailOff, timeZone, hours, keywords }) {
+  const words = keywordsField(keywords?.words ?? []);
   const wantsMail = checkbox('notify-mail', t('Mail me mentions and direct messages that I have missed'), !isMailOff);
   const hasHours = checkbox('hours-on', t('Notify me only during these hours'), hours.length > 0);
   const spans = joinAtMidnight(hours);
@@ -125,6 +127,7 @@ function settingsForm({ user, hasMail }, { isMailOff, timeZone, hours }) {
   follow();
   const chosen = () => ({
     isMailOff: !wantsMail.box.checked,
+    keywords: { words: words.read() },
     timeZone: zone.control.value,
     hours: hasHours.box.checked ? splitAtMidnight(rows.flatMap(({ read }) => read())) : [],
   });
@@ -144,6 +147,11 @@ function settingsForm({ user, hasMail }, { isMailOff, timeZone, hours }) {
     : t('Outside them, none of your devices shows a notification or makes a sound. Hours may run past midnight.');
   return form(
     { id: 'notifications-form', submit: t('Save'), action },
+    section(
+      t('Keywords'),
+      t('A message that has one of them notifies you, unless you have muted its conversation. Nobody else sees them.'),
+      words.element,
+    ),
     hasMail
       ? section(
           t('Mail|noun'),

@@ -1,7 +1,7 @@
-// Gives avatars their pictures, and the signs for being online and for "do not disturb". Only the avatars on the screen
-// cost a request, so the size of the team does not matter.
+// Gives avatars their pictures and the signs for being online and for "do not disturb", and messages the sign of their
+// author's status. Only the avatars on the screen cost a request, so the size of the team does not matter.
 import { directory } from './directory.js';
-import { perFrame } from '../lib/dom.js';
+import { make, perFrame } from '../lib/dom.js';
 import { askOnline, isOnline } from './online.js';
 import { loadPictures, pictureOf } from './pictures.js';
 import { statusOf } from './status.js';
@@ -10,6 +10,7 @@ import { t } from '../languages/translate.js';
 const POLL_MS = 30000;
 const ASK_PAUSE_MS = 250; // between two calls, however fast a list is scrolled
 const TITLES = { online: t('Online'), quiet: t('Do not disturb') };
+const LEADING_EMOJI = /^\p{RI}{2}|^\p{ExtPict}(?:[\p{EMod}\ufe0f]|\u200d\p{ExtPict}){0,6}/u;
 
 /** @type {Set<HTMLElement>} */
 const onScreen = new Set();
@@ -50,10 +51,25 @@ function drawSign(element) {
   else delete element.dataset.sign;
 }
 
+/** @param {HTMLElement} element The sign is the emoji with which the status begins, if it has one. */
+function drawStatus(element) {
+  const name = element.parentElement?.querySelector(':scope > .message-body > .message-head > .name');
+  const status = name && statusOf(userIdOf(element));
+  const label = status ? [status.isQuiet && TITLES.quiet, status.text].filter(Boolean).join(' · ') : '';
+  const shown = name?.parentElement?.querySelector('.name-status');
+  if (label === (shown?.getAttribute('title') ?? '')) return;
+  shown?.remove();
+  if (!status) return;
+  const sign = status.isQuiet ? '🔕' : (LEADING_EMOJI.exec(status.text)?.[0] ?? '💬');
+  const attributes = { title: label, 'aria-label': t('Status: {text}', { text: label }), 'data-sign': sign };
+  name.after(make('span', { class: 'name-status', role: 'img', ...attributes }));
+}
+
 export const redraw = perFrame(() => {
   for (const element of onScreen) {
     drawPicture(element);
     drawSign(element);
+    drawStatus(element);
   }
   loadPictures([...onScreen].map(userIdOf), redraw);
   askTimer ||= window.setTimeout(() => ask(2 * POLL_MS), ASK_PAUSE_MS);

@@ -8,6 +8,7 @@ import { localTime } from './local_time.js';
 import { entriesOf, metadataList } from '../lib/metadata_list.js';
 import { avatar, nameElement } from './names.js';
 import { askOnline, isOnline } from './online.js';
+import { profileLines } from '../profiles/profile_lines.js';
 import { statusOf, untilText } from './status.js';
 import { afterChange } from '../store/effects.js';
 import { t, tParts } from '../languages/translate.js';
@@ -84,6 +85,7 @@ export function openCard(userId, { isMe, isWithCustomer, isHere, onMention, onDi
       : null;
   const mention = offer(t('Mention|verb'), onMention, onDirect ? '' : 'primary');
   const direct = offer(t('Message|verb'), onDirect, 'primary');
+  const profile = make('div', { id: 'person-profile' });
   const metadata = make('div', { id: 'person-metadata' });
   const note = make('p', { class: 'person-note', id: 'person-note' });
   const guest = make('p', { class: 'person-note' }, t('A guest sees only the channels that they were added to.'));
@@ -98,6 +100,7 @@ export function openCard(userId, { isMe, isWithCustomer, isHere, onMention, onDi
       { class: 'person' },
       avatar(userId, undefined, 'is-large'),
       make('h2', { id: 'person-title', dir: 'auto' }, nameElement(userId, { withId: true })),
+      profile,
       note,
       time.element,
       guest,
@@ -124,6 +127,7 @@ export function openCard(userId, { isMe, isWithCustomer, isHere, onMention, onDi
     /** @type {[string, string][]} */
     const login = user?.subject ? [[t('Id in the application'), user.subject]] : [];
     update(metadata, [metadataList(login), metadataList(entriesOf(user?.metadata))]);
+    update(profile, profileLines(user));
     time.render();
     update(status, [statusLine(userId)]);
     mention?.toggleAttribute('hidden', isDisabled || (isEndUser && !isWithCustomer));

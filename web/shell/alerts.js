@@ -1,5 +1,7 @@
 // Tells of direct messages, mentions and replies outside the open conversation: with a count on the back arrow and on
-// the app's icon, and with a brief notice that screen readers announce. It quotes no text, which could be deleted.
+// the app's icon, and with a brief notice that screen readers announce. A keyword gets only the notice. It quotes no
+// text, which could be deleted.
+import { hitListeners } from '../keywords/keywords.js';
 import { make, part, setText } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
 import { placeOf, threadInAddress } from '../messages/message_rows.js';
@@ -29,6 +31,8 @@ class Alerts {
   #newItems = 0;
   /** @type {Set<string>} */
   #channelIds = new Set();
+  /** @type {Map<string, import('../keywords/keywords.js').Hit>} the latest of each channel */
+  #hits = new Map();
   #isBusy = false;
   #link = make('a', { class: 'alert-notice', id: 'alert-notice', hidden: '' });
   #spoken = make('div', { class: 'visually-hidden', id: 'alert-announcer', 'aria-live': 'polite' });
@@ -38,6 +42,10 @@ class Alerts {
     this.#parts = parts;
     part('notice-rows').append(this.#link);
     part('app').append(this.#spoken);
+    hitListeners.push((hit) => {
+      this.#hits.set(hit.channelId, hit);
+      this.#tell();
+    });
     this.#link.addEventListener('click', (/** @type {Event} */ event) => {
       if (this.#link.hash !== '') return;
       event.preventDefault();
@@ -84,7 +92,7 @@ class Alerts {
   }
 
   async #tell() {
-    if (this.#isBusy || this.#channelIds.size + this.#newItems === 0) return;
+    if (this.#isBusy || this.#channelIds.size + this.#newItems + this.#hits.size === 0) return;
     this.#isBusy = true;
     await sleep(GATHER_MS);
     const alerts = await this.#collect();
@@ -112,20 +120,22 @@ class Alerts {
   async #collect() {
     const { client, channels } = this.#parts;
     const [counted, limit] = [[...this.#channelIds], Math.min(this.#newItems, ITEMS_MAX, session.inboxUnread)];
+    const hits = [...this.#hits.values()].map((hit) => ({ ...hit, reason: 'KEYWORD' }));
+    this.#hits.clear();
     this.#channelIds.clear();
     this.#newItems = 0;
     if (document.hidden) return [];
     const page = limit > 0 ? await client.call('ListInbox', { unreadOnly: true, limit }).catch(() => null) : null;
     const found = [
-      ...(page?.items ?? []).map(({ channelId, message, reason }) => ({
+      ...[...hits, ...(page?.items ?? [])].map(({ channelId, message, reason }) => ({
         channelId,
         address: placeOf(channelId, message),
         thread: message.isThreadOnly ? Number(message.threadSequence) : 0,
-        isReply: reason === 'REPLY',
+        reason,
       })),
       ...counted
         .filter((channelId) => channels.get(channelId)?.mentions > 0)
-        .map((channelId) => ({ channelId, address: `#${encodeURIComponent(channelId)}`, thread: 0, isReply: false })),
+        .map((channelId) => ({ channelId, address: `#${encodeURIComponent(channelId)}`, thread: 0, reason: '' })),
     ];
     const due = () =>
       found.filter(
@@ -140,7 +150,7 @@ class Alerts {
     ]);
     if (isBusy || tab.isLocked) return [];
     return [...new Map(due().map((item) => [item.channelId, item])).values()].flatMap(
-      ({ channelId, address, isReply }) => {
+      ({ channelId, address, reason }) => {
         const channel = channels.about(channelId);
         if (!channel) return [];
         if (channel.isDirect && channel.memberIds?.join() === tab.name)
@@ -149,11 +159,13 @@ class Alerts {
         const label = labelOf({ ...channel, name: channels.nameOf(channelId) });
         const text = channel.isDirect
           ? t('New direct message: {name}', { name: channel.name })
-          : isReply
+          : reason === 'REPLY'
             ? t('New reply in {channel}', { channel: label })
             : channel.hasEndUsers
               ? t('New message in {channel}', { channel: label })
-              : t('New mention in {channel}', { channel: label });
+              : reason === 'KEYWORD'
+                ? t('One of your keywords is in {channel}', { channel: label })
+                : t('New mention in {channel}', { channel: label });
         return [{ channelId, address, text }];
       },
     );

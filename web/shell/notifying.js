@@ -1,5 +1,6 @@
 // Makes the browser's notifications and push follow the counts. Restored counts notify of nothing.
 import { areNoticesOn } from '../channels/notice_settings.js';
+import { hitListeners } from '../keywords/keywords.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { Push } from '../push/push.js';
@@ -14,6 +15,7 @@ export let notices;
 /** @param {import('../app.js').Parts} parts */
 export function startNotifying({ client, login, channels, person }) {
   const push = new Push(client);
+  hitListeners.push((hit) => notices?.tellKeyword(hit, channels));
   /** @type {(select: () => unknown, act: () => unknown) => unknown} */
   const whenLoaded = (select, act) =>
     watch(

@@ -101,6 +101,7 @@ bool notifications_is_proof(struct bytes key, const struct account *account, str
 /* ---- the value of a COMMAND_LANGUAGE: a NOTIFICATIONS_SET with a language ---- */
 
 #define NOTIFICATIONS_LANGUAGE_FORMAT 12
+#define LANGUAGE_CHANGE_BYTES_MAX (NOTIFICATIONS_HOURS_BYTES_MAX + 256)
 
 struct language_change {
     struct notifications_change set;

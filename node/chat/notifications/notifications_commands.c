@@ -1,7 +1,6 @@
 /* The commands of notifications, whose operations are in notifications.h. */
-#include "chat/apply_record_access.h"
 #include "chat/command_type.h"
-#include "chat/notifications/notifications.h"
+#include "chat/notifications/apply_notifications.h"
 
 #include <inttypes.h>
 
@@ -14,8 +13,8 @@ static bool has_account(struct record_access *records, struct bytes user_id)
            (account.flags & ACCOUNT_IS_ERASED) == 0;
 }
 
-static enum command_outcome set(struct record_access *records,
-                                const struct notifications_change *change)
+enum command_outcome notifications_set(struct record_access *records,
+                                       const struct notifications_change *change)
 {
     const struct reader_key reader = reader_key_of(change->user_id);
     struct notification_settings settings;
@@ -73,7 +72,7 @@ static int apply(struct chat *chat, const struct command *command, struct comman
     if (notifications_change_decode(command->value, &change) != 0) {
         out->outcome = COMMAND_REFUSED;
     } else if (change.operation == NOTIFICATIONS_SET) {
-        out->outcome = set(&records, &change);
+        out->outcome = notifications_set(&records, &change);
     } else if (change.operation == NOTIFICATIONS_STOP_MAIL) {
         out->outcome = stop_mail(&records, &change);
     } else {
@@ -108,8 +107,8 @@ static void describe(const struct command *command, struct buf *out)
     command_describe_text(change.user_id, out);
 }
 
-static enum command_outcome set_language(struct record_access *records,
-                                         const struct language_change *change)
+enum command_outcome notifications_set_language(struct record_access *records,
+                                                const struct language_change *change)
 {
     const struct reader_key reader = reader_key_of(change->set.user_id);
     struct notification_language language;
@@ -120,7 +119,7 @@ static enum command_outcome set_language(struct record_access *records,
         language.tag = change->tag;
         RECORDS_PUT(records, language.tag.size > 0 ? &language : NULL, language_record, &reader);
     }
-    return change->is_suggestion == 0 ? set(records, &change->set) : COMMAND_OK;
+    return change->is_suggestion == 0 ? notifications_set(records, &change->set) : COMMAND_OK;
 }
 
 static int apply_language(struct chat *chat, const struct command *command,
@@ -129,7 +128,7 @@ static int apply_language(struct chat *chat, const struct command *command,
     struct record_access records = {.chat = chat, .now_ms = (uint64_t)command->timestamp_ms};
     struct language_change change;
     out->outcome = language_change_decode(command->value, &change) == 0
-                       ? set_language(&records, &change)
+                       ? notifications_set_language(&records, &change)
                        : COMMAND_REFUSED;
     return records_finish(&records);
 }
@@ -164,7 +163,7 @@ const struct command_type notifications_commands[] = {
         .number = COMMAND_LANGUAGE,
         .name = "language",
         .format = NOTIFICATIONS_LANGUAGE_FORMAT,
-        .fields = {COMMAND_FIELD(value, NOTIFICATIONS_HOURS_BYTES_MAX + 256)},
+        .fields = {COMMAND_FIELD(value, LANGUAGE_CHANGE_BYTES_MAX)},
         .check = command_check_in_apply,
         .apply = apply_language,
         .footprint = language_footprint,

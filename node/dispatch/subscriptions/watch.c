@@ -33,6 +33,7 @@ struct watches {
     uint32_t visits[OWNER_SLOTS];      /* of members; the same */
     struct ordered deferred;           /* has each kind of item once for a channel */
     struct retention_policy retention; /* as of the last sweep that had watchers */
+    struct watch_keywords keywords;
 };
 
 struct watches *watches_create(void)
@@ -42,13 +43,17 @@ struct watches *watches_create(void)
     list_init(&watches->personal);
     list_init(&watches->narrow);
     list_init(&watches->due);
+    watch_keywords_init(&watches->keywords, &watches->by_reader);
     return watches;
 }
 
 void watches_destroy(struct watches *watches)
 {
-    CHECK(watches == NULL || ordered_first(&watches->by_reader) == NULL);
-    free(watches);
+    if (watches != NULL) {
+        CHECK(ordered_first(&watches->by_reader) == NULL);
+        keyword_table_finish(&watches->keywords.table);
+        free(watches);
+    }
 }
 
 static struct watches *watches_of(const struct watch *watch)
@@ -390,6 +395,11 @@ static int tell(struct dispatch *dispatch, const struct channel_news_item *item)
             note_at_all(&dispatch->core->watches->personal, item);
         }
         return 0;
+    }
+    const struct watch_interest *first =
+        watch_next_interest(&dispatch->core->watches->by_channel, item->stored_id, NULL);
+    if (first != NULL) {
+        watch_keywords_note(&dispatch->core->watches->keywords, dispatch, watch_scan_of(first));
     }
     note_at_interests(dispatch, item);
     note_at_all(&dispatch->core->watches->wide, item);

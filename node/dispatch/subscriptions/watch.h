@@ -8,6 +8,7 @@
 
 #include "chat/attention/inbox.h"
 #include "chat/channels/channel_news.h"
+#include "dispatch/keywords/keyword_table.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "dispatch/subscriptions/subscription.h"
 
@@ -43,9 +44,28 @@ struct watch_interest {
     struct watch *watch;
     struct unread_tally tally;
     uint64_t oldest_item; /* the sequence of the oldest that the inbox has counted; 0: none */
-    bool is_joined;       /* only with joined_only, as the next one */
-    bool is_shown;        /* the client has it */
-    bool has_changed;     /* since the watcher began; only with defers_end_users too */
+    uint64_t keyword_life;
+    uint64_t keyword_entry;    /* the newest that has one of the reader's keywords; 0: none */
+    uint64_t keyword_sequence; /* of that entry's message */
+    bool is_joined;            /* only with joined_only, as the next one */
+    bool is_shown;             /* the client has it */
+    bool has_changed;          /* since the watcher began; only with defers_end_users too */
+};
+
+/* How far a channel's messages have been matched against the keywords. */
+struct watch_scan {
+    struct list link; /* in watch_keywords.pending */
+    struct bytes stored_id;
+    uint64_t life; /* 0: no watcher has joined it */
+    uint64_t after;
+};
+
+struct watch_keywords {
+    struct keyword_table table;
+    const struct ordered *by_reader; /* all watchers' names */
+    struct list pending;
+    struct reader_job job;
+    bool is_posted;
 };
 
 struct watch_inbox {
@@ -143,6 +163,17 @@ void watch_drop_interest(struct watch_interest *interest);
 struct watch_interest *watch_next_interest(struct watch_channel *const *by_channel,
                                            struct bytes stored_id,
                                            const struct watch_interest *before);
+struct watch_scan *watch_scan_of(const struct watch_interest *interest);
+
+/* ---- watch_keywords.c ---- */
+
+void watch_keywords_init(struct watch_keywords *keywords, const struct ordered *by_reader);
+/* Has the channel's new messages matched soon. Each hit sends the channel again. */
+void watch_keywords_note(struct watch_keywords *keywords, struct dispatch *dispatch,
+                         struct watch_scan *scan);
+/* For a joined channel, before it is sent: begins its scan, and drops a hit that does not count. */
+void watch_keywords_follow(struct watch_interest *interest, const struct channel_info *channel,
+                           const struct reader_state *state);
 
 /* ---- watch_inbox.c ---- */
 

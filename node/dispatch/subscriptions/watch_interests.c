@@ -15,6 +15,7 @@
 struct watch_channel {
     UT_hash_handle hh;
     struct list interests;
+    struct watch_scan scan;
     uint8_t stored_id[];
 };
 
@@ -37,6 +38,8 @@ static struct watch_channel *add_channel(struct watch_channel **table, struct by
         return NULL;
     }
     list_init(&channel->interests);
+    list_init(&channel->scan.link);
+    channel->scan.stored_id = (struct bytes){channel->stored_id, stored_id.size};
     memcpy(channel->stored_id, stored_id.data, stored_id.size);
     HASH_ADD_KEYPTR(hh, *table, channel->stored_id, stored_id.size, channel);
     if (channel->hh.tbl == NULL) {
@@ -86,6 +89,7 @@ void watch_drop_interest(struct watch_interest *interest)
     list_remove(&interest->channel_link);
     if (list_is_empty(&interest->channel->interests)) {
         HASH_DEL(*interest->watch->by_channel, interest->channel);
+        list_remove(&interest->channel->scan.link);
         free(interest->channel);
     }
     list_remove(&interest->link);
@@ -104,4 +108,9 @@ struct watch_interest *watch_next_interest(struct watch_channel *const *by_chann
     struct list *link = before != NULL ? before->channel_link.next : channel->interests.next;
     return link != &channel->interests ? LIST_ENTRY(link, struct watch_interest, channel_link)
                                        : NULL;
+}
+
+struct watch_scan *watch_scan_of(const struct watch_interest *interest)
+{
+    return &interest->channel->scan;
 }

@@ -191,6 +191,7 @@ static int add_joined(struct draft *draft, struct bytes stored_id)
     if (interest == NULL) {
         return ERR_NOMEM;
     }
+    watch_keywords_follow(interest, &info, &draft->joined.state);
     const bool is_active = draft->joined.is_active;
     if (defer(draft->watch, interest, buf_bytes(&draft->joined.conversation))) {
         interest->is_shown = is_active; /* the client may have it from ListConversations */
@@ -199,13 +200,20 @@ static int add_joined(struct draft *draft, struct bytes stored_id)
     /* A direct channel is never archived or in the trash. */
     const bool is_sent = is_active || (info.is_direct && draft->watch->subscription->wants_hidden);
     rc = is_sent ? add_channel(draft, &info, &draft->joined) : add_gone(draft, stored_id, true);
-    interest->is_shown |= rc == 0 && is_sent;
-    if (rc == 0 && is_sent && !is_active) {
-        Raftogram__V1__ChannelChange *change = draft->changes[draft->count - 1];
+    if (rc != 0 || !is_sent) {
+        return rc;
+    }
+    interest->is_shown = true;
+    Raftogram__V1__ChannelChange *change = draft->changes[draft->count - 1];
+    if (interest->keyword_sequence != 0) {
+        change->keyword_case = RAFTOGRAM__V1__CHANNEL_CHANGE__KEYWORD_KEYWORD_SEQUENCE;
+        change->keyword_sequence = interest->keyword_sequence;
+    }
+    if (!is_active) {
         change->visibility_case = RAFTOGRAM__V1__CHANNEL_CHANGE__VISIBILITY_IS_HIDDEN;
         change->is_hidden = true;
     }
-    return rc;
+    return 0;
 }
 
 /* ---- listings ---- */

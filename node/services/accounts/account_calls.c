@@ -13,6 +13,7 @@
 #include "services/accounts/accounts.h"
 #include "services/accounts/skeleton.h"
 #include "services/mail/mail.h"
+#include "services/profiles/profiles.h"
 
 #include <string.h>
 
@@ -315,6 +316,7 @@ static void mark_and_respond(struct reader_job *job, struct reader *reader)
     struct work *work = CONTAINER_OF(job, struct work, job);
     struct account_work *task = accounts_work_of(work);
     namesakes_mark(&accounts_indexes_of(work)->namesakes, &task->user, 1);
+    (void)profiles_show(work, task->user); /* the change has succeeded, so no error fits */
     task->respond(work, task->user);
 }
 

@@ -18,6 +18,7 @@
 #include "services/guests/guests.h"
 #include "services/hooks/hooks.h"
 #include "services/languages/languages.h"
+#include "services/profiles/profiles.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -46,11 +47,14 @@ static void who_am_i_read(struct work *work)
         struct account account;
         int rc = chat_find_account(work->dispatch->chat, bytes_of_text(caller->subject),
                                    &work->command, &account);
+        if (rc == 0) {
+            response.user = accounts_create_user(work, &account, true);
+            rc = profiles_show(work, response.user);
+        }
         if (rc != 0) {
             work_finish_with_error(work, rc);
             return;
         }
-        response.user = accounts_create_user(work, &account, true);
         namesakes_mark(&accounts_indexes_of(work)->namesakes, &response.user, 1);
     } else if (caller != NULL) {
         stranger.user_id = stranger.display_name = unconst(caller->subject);
@@ -155,6 +159,7 @@ static int add_row(struct user_rows *rows, struct bytes id)
     }
     const struct principal *caller = rows->work->call->caller.principal;
     bool is_caller = bytes_equal(id, bytes_of_text(caller->subject));
+    const bool is_erased = (account.flags & ACCOUNT_IS_ERASED) != 0;
     if (principal_is_guest(caller) && !is_caller) {
         account = (struct account){
             .id = account.id,
@@ -165,7 +170,9 @@ static int add_row(struct user_rows *rows, struct bytes id)
     Raftogram__V1__User *user =
         accounts_create_user(rows->work, &account, rows->is_admin || is_caller);
     PROTO_ADD_VALUE(&rows->work->arena, rows, users, user);
-    return rows->is_admin && activity_is_kept_for(&account) ? add_activity(rows, user) : 0;
+    rc = is_erased ? 0 : profiles_show(rows->work, user);
+    return rc == 0 && rows->is_admin && activity_is_kept_for(&account) ? add_activity(rows, user)
+                                                                       : rc;
 }
 
 static bool get_users_prepare(struct work *work)
@@ -222,7 +229,7 @@ static void name_messages(struct user_rows *rows, const char *channel_id)
     }
 }
 
-/* A guest learns only the name and the picture of others. */
+/* A guest learns only the name, the picture and the title of others. */
 static int add_time_zones(struct user_rows *rows)
 {
     const struct principal *caller = rows->work->call->caller.principal;

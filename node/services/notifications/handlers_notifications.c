@@ -2,9 +2,11 @@
 #include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/accounts/account_queries.h"
+#include "chat/keywords/keywords.h"
 #include "dispatch/handler.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/accounts/accounts.h"
+#include "services/keywords/keywords.h"
 #include "services/languages/languages.h"
 #include "services/notices/notices.h"
 #include "services/notifications/stop_code.h"
@@ -66,11 +68,14 @@ static void get_read(struct work *work)
     if (rc == 0) {
         rc = languages_read_tag(work->dispatch, caller_id(work), language);
     }
+    Raftogram__V1__NotificationSettings settings = RAFTOGRAM__V1__NOTIFICATION_SETTINGS__INIT;
+    if (rc == 0) {
+        rc = keywords_show(work, &settings);
+    }
     if (rc != 0) {
         work_finish_with_error(work, rc);
         return;
     }
-    Raftogram__V1__NotificationSettings settings = RAFTOGRAM__V1__NOTIFICATION_SETTINGS__INIT;
     settings.is_mail_off = stored.is_mail_off != 0;
     settings.time_zone = arena_text(&work->arena, stored.time_zone);
     settings.language = language;
@@ -146,11 +151,12 @@ static void respond_set(struct catch_up *catch_up, const struct dispatch_status 
     char language[LANGUAGE_TAG_BYTES_MAX + 1] = "";
     if (is_current && languages_read_tag(work->dispatch, caller_id(work), language) == 0) {
         settings.language = language;
+        (void)keywords_show(work, &settings); /* otherwise those of the request */
     }
     respond(work, &settings);
 }
 
-/* Only the store knows a language that the request has kept. */
+/* Only the store knows the language and the keywords that the request has kept. */
 static void set_applied(struct work *work)
 {
     if (work_refuse_result(work)) {
@@ -162,8 +168,27 @@ static void set_applied(struct work *work)
     }
 }
 
+static bool encode_with_keywords(struct work *work, const struct language_change *change)
+{
+    const Raftogram__V1__NotificationSettings settings = requested_settings(work);
+    SCOPED(buf) words = {};
+    if (!keywords_take(work, settings.keywords, &words)) {
+        return false;
+    }
+    work->expected_rows = 4;
+    buf_reset(&work->command);
+    keywords_encode_command(
+        &(struct keywords_change){*change, settings.language[0] != '\0', buf_bytes(&words)},
+        &work->command);
+    work->command.failed |= buf_failed(&words);
+    return work_prepare_encoded(work);
+}
+
 static bool encode_set(struct work *work, const struct language_change *change)
 {
+    if (requested_settings(work).keywords != NULL && change->is_suggestion == 0) {
+        return encode_with_keywords(work, change);
+    }
     if (requested_settings(work).language[0] == '\0' && change->is_suggestion == 0) {
         return prepare_change(work, &change->set);
     }

@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 static uint32_t owner_of_channel(struct chat *chat, const struct channel_info *channel)
 {
@@ -61,7 +62,19 @@ static int add_recipient(void *context, const struct reader_key *reader, uint64_
     }
     int rc = ARRAY_RESERVE(&audience->recipients, audience->count, &audience->capacity);
     if (rc == 0) {
-        audience->recipients[audience->count++] = (struct push_recipient){step->owner, *reader};
+        audience->recipients[audience->count++] =
+            (struct push_recipient){.owner = step->owner, .reader = *reader};
+    }
+    return rc;
+}
+
+static int add_keyword_hit(void *context, const struct reader_key *reader,
+                           const struct message *entry)
+{
+    struct push_audience *audience = ((struct step *)context)->audience;
+    const int rc = add_recipient(context, reader, entry->sequence);
+    if (rc == 0) {
+        audience->recipients[audience->count - 1].keyword_end = entry->sequence;
     }
     return rc;
 }
@@ -82,18 +95,33 @@ static void remove_duplicates(struct push_audience *audience)
     size_t kept = 1;
     qsort(recipients, audience->count, sizeof(*recipients), compare_recipients);
     for (size_t i = 1; i < audience->count; i++) {
-        if (compare_recipients(&recipients[kept - 1], &recipients[i]) != 0) {
+        struct push_recipient *last = &recipients[kept - 1];
+        if (compare_recipients(last, &recipients[i]) != 0) {
             recipients[kept++] = recipients[i];
+        } else {
+            last->keyword_end = MAX(last->keyword_end, recipients[i].keyword_end);
         }
     }
     audience->count = audience->sorted_count = kept;
 }
 
 int push_audience_collect(struct push_audience *audience, struct chat *chat,
-                          const struct channel_info *channel, struct push_range *range)
+                          const struct channel_info *channel, struct keyword_table *keywords,
+                          struct push_range *range)
 {
     struct step step = {.audience = audience, .chat = chat, .channel = channel};
-    int rc = chat_walk_push_audience(chat, channel, range, &audience->walk, add_recipient, &step);
+    int rc = 0;
+    audience->matched_end = MAX(audience->matched_end, range->after);
+    if (audience->matched_end < range->end) {
+        rc = keyword_table_refresh(keywords, chat);
+    }
+    if (rc == 0) {
+        rc = keyword_table_scan(keywords, chat, channel, &audience->matched_end, range->end,
+                                add_keyword_hit, &step);
+    }
+    if (rc == 0 && audience->matched_end == range->end) {
+        rc = chat_walk_push_audience(chat, channel, range, &audience->walk, add_recipient, &step);
+    }
     if (audience->count > (audience->walk.is_done ? 1 : 2) * audience->sorted_count) {
         remove_duplicates(audience);
     }

@@ -14,6 +14,7 @@
 #include "dispatch/access/joined.h"
 #include "dispatch/access/moved.h"
 #include "dispatch/handler.h"
+#include "dispatch/keywords/keyword_table.h"
 #include "dispatch/login/account_status.h"
 #include "services/notices/notices.h"
 
@@ -21,6 +22,7 @@
 #include <sys/param.h>
 
 #define REUSE_FACTOR 100 /* a count is reused for so many times its CPU time */
+#define KEYWORD_RECHECKED_MAX 32
 #define TEST_AGE_MAX_MS (UINT64_C(5) * 60 * 1000)
 
 struct search {
@@ -158,6 +160,56 @@ static int find_plain(struct search *search, const struct channel_info *channel)
     return 0;
 }
 
+struct keyword_search {
+    struct search *search;
+    const struct channel_info *channel;
+};
+
+static int take_keyword(void *context, const struct reader_key *reader, const struct message *entry)
+{
+    const struct keyword_search *found = context;
+    struct search *search = found->search;
+    const uint64_t sequence = keyword_message_of(entry);
+    struct follower read = {.mark = search->state.mark};
+    const int rc = entry->is_thread_only ? chat_find_follower(search->chat, search->wish->life,
+                                                              entry->thread_sequence, reader, &read)
+                                         : 0;
+    if (rc == 0 && sequence > MAX(read.mark, search->sequence) &&
+        !notice_is_opened(&search->person, found->channel, sequence)) {
+        search->sequence = sequence;
+        search->reason = INBOX_NO_ITEM;
+    }
+    return rc;
+}
+
+/* Matches again with the person's own words, since they may have changed, and the message may be
+ * deleted. Only then are the entries before it searched too. */
+static int find_keyword(struct search *search, const struct channel_info *channel)
+{
+    const struct reader_key *reader = &search->person.reader.key;
+    const uint64_t end = search->wish->keyword_end;
+    if (end == 0 || !search->state.is_joined || search->state.notify == ATTENTION_NONE) {
+        return 0;
+    }
+    SCOPED(buf) memory = {};
+    struct keywords keywords;
+    struct keyword_table table = {0};
+    int rc = chat_read_keywords(search->chat, reader, &memory, &keywords);
+    if (rc == 0) {
+        rc = keyword_table_set(&table, reader, keywords.words);
+    }
+    const uint64_t oldest = MAX(search->wish->range.after, search->state.floor);
+    const uint64_t counts[] = {1, KEYWORD_RECHECKED_MAX};
+    for (size_t i = 0; i < 2 && search->sequence == 0; i++) {
+        for (uint64_t after = MAX(oldest, end - MIN(end, counts[i])); rc == 0 && after < end;) {
+            rc = keyword_table_scan(&table, search->chat, channel, &after, end, take_keyword,
+                                    &(struct keyword_search){search, channel});
+        }
+    }
+    keyword_table_finish(&table);
+    return rc;
+}
+
 /* Finds the channel, and the person's state in it. */
 static int find_channel(struct search *search, struct channel_info *channel)
 {
@@ -190,6 +242,7 @@ static int find_message(const struct push_term *term, struct search *search,
     }
     rc = find_item(search);
     rc = rc == 0 ? find_plain(search, &out->channel) : rc;
+    rc = rc == 0 && search->sequence == 0 ? find_keyword(search, &out->channel) : rc;
     return rc == 0 && search->sequence == 0 ? ERR_NOT_FOUND : rc;
 }
 

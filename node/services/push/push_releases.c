@@ -30,7 +30,7 @@ struct release {
 struct step {
     struct release *release;
     struct channel_info channel;
-    uint32_t owner; /* of the current recipient */
+    const struct push_recipient *recipient;
 };
 
 /* A resumed window begins at the earliest position. Each subscription has a part of it. */
@@ -40,7 +40,8 @@ static int find_wish(void *context, const struct push_route *route, struct push_
     struct release *release = step->release;
     const struct push_releases *releases = release->releases;
     *out = release->wish;
-    out->owner = step->owner;
+    out->owner = step->recipient->owner;
+    out->keyword_end = step->recipient->keyword_end;
     if (!out->is_resumed || out->since_ms >= releases->resumed_ms) {
         return 0;
     }
@@ -88,7 +89,8 @@ static int take_step(struct release *release)
         return ERR_NOT_FOUND;
     }
     if (!audience->walk.is_done) {
-        rc = push_audience_collect(audience, releases->chat, &step.channel, &release->wish.range);
+        rc = push_audience_collect(audience, releases->chat, &step.channel, &releases->keywords,
+                                   &release->wish.range);
     }
     for (size_t i = 0; rc == 0 && audience->walk.is_done && i < STEP_RECIPIENTS &&
                        release->done_count < audience->count;
@@ -97,7 +99,7 @@ static int take_step(struct release *release)
         if (must_wait(release, recipient->owner)) {
             return ERR_FULL;
         }
-        step.owner = recipient->owner;
+        step.recipient = recipient;
         rc = push_deliveries_add(releases->deliveries, &recipient->reader, find_wish, &step);
         release->done_count++;
     }
@@ -217,4 +219,5 @@ void push_releases_finish(struct push_releases *releases)
         remove_release(CONTAINER_OF(node, struct release, by_life));
     }
     buf_finish(&releases->resumed_backlog);
+    keyword_table_finish(&releases->keywords);
 }

@@ -6,11 +6,13 @@
 
 #include "base/fair_queue.h"
 #include "chat/ordered.h"
+#include "dispatch/keywords/keyword_table.h"
 #include "services/push/push_deliveries.h"
 
 struct push_releases {
     struct chat *chat;
     struct push_deliveries *deliveries;
+    struct keyword_table keywords;
     struct ordered by_life;
     struct fair_queue queue;
     struct list held;     /* their owners have used up their share of the deliveries */

@@ -12,6 +12,7 @@ void push_wish_merge(struct push_wish *wish, const struct push_wish *more)
     }
     wish->since_ms = MIN(wish->since_ms, more->since_ms);
     wish->until_ms = MAX(wish->until_ms, more->until_ms);
+    wish->keyword_end = MAX(wish->keyword_end, more->keyword_end);
     wish->range.after = MIN(wish->range.after, more->range.after);
     wish->range.end = MAX(wish->range.end, more->range.end);
     wish->range.plain_end = MAX(wish->range.plain_end, more->range.plain_end);

@@ -8,12 +8,13 @@ struct push_wish {
     const char *stored_id;
     uint64_t life; /* 0: a TestPush */
     struct push_range range;
-    uint64_t since_ms; /* all of it is later than this log time; 0: there is no wish */
-    uint64_t until_ms; /* none of it is later */
-    uint32_t owner;    /* who is charged for it */
-    bool is_ring;      /* it is about the call that `range.end` has announced: see push_rings.h */
-    bool is_resumed;   /* it may begin before the position that the log had */
-    bool is_overdue;   /* it is from the backlog of an earlier leader */
+    uint64_t since_ms;    /* all of it is later than this log time; 0: there is no wish */
+    uint64_t until_ms;    /* none of it is later */
+    uint64_t keyword_end; /* the newest entry with a keyword of the recipient; 0: none */
+    uint32_t owner;       /* who is charged for it */
+    bool is_ring;    /* it is about the call that `range.end` has announced: see push_rings.h */
+    bool is_resumed; /* it may begin before the position that the log had */
+    bool is_overdue; /* it is from the backlog of an earlier leader */
 };
 
 /* Widens `wish` to cover `more`, which is of the same channel. It keeps its `stored_id`. */

@@ -8,6 +8,7 @@ import { PushService } from '../lib/push_service.mjs';
 
 const ROLES = `    person: {channels: {"*": [read, send, create, manage]}, conversations: [create]}
     backend: {conversations: [create, access]}
+    bridge: {channels: {"*": [read, send_as]}}
     guest: {channels: {"open*": [read, send]}}
 `;
 
