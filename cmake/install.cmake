@@ -45,6 +45,8 @@ if(RAFTOGRAM_FRONTEND_HTTP)
           DESTINATION ${CMAKE_INSTALL_DOCDIR}/highlight.js RENAME copyright)
   install(FILES web/vendor/markdown/LICENSE.txt
           DESTINATION ${CMAKE_INSTALL_DOCDIR}/markdown-it RENAME copyright)
+  install(FILES web/vendor/pdfjs/LICENSE.txt
+          DESTINATION ${CMAKE_INSTALL_DOCDIR}/pdf.js RENAME copyright)
   install(FILES web/vendor/qrcode/LICENSE.txt
           DESTINATION ${CMAKE_INSTALL_DOCDIR}/qrcode-generator RENAME copyright)
   install(FILES web/vendor/signals/LICENSE.txt

@@ -42,6 +42,18 @@ MARKDOWN_IMPORTS = {
     'import { LinkifyIt } from "linkify-it";': "",
     'import punycode from "punycode.js";': "",
 }
+# pdf.js needs these, which iOS 16.4 lacks. The polyfills of its legacy build begin at a later version.
+PDFJS_POLYFILLS = """
+Promise.withResolvers ??= function () {
+  const result = {};
+  result.promise = new this((resolve, reject) => Object.assign(result, { resolve, reject }));
+  return result;
+};
+ArrayBuffer.prototype.transferToFixedLength ??= function (size) { return this.slice(0, size); };
+"""
+PDFJS_LICENSES = {"pdf.js": "LICENSE", "The JBIG2 and CCITT decoder, from PDFium": "wasm/LICENSE_JBIG2",
+                  "Its wrapper": "wasm/LICENSE_PDFJS_JBIG2", "OpenJPEG": "wasm/LICENSE_OPENJPEG",
+                  "The wrapper of OpenJPEG": "wasm/LICENSE_PDFJS_OPENJPEG"}
 
 
 def fetch(package: dict[str, str], folder: str) -> Path:
@@ -123,14 +135,34 @@ def markdown_files(read: Reader) -> dict[str, str]:
     return {"markdown_it.js": "// @ts-nocheck\n" + text + "export { ParserBlock, ParserInline };\n"}
 
 
+def mit_license(holder: str) -> str:
+    """For a package that names the license, but lacks its text."""
+    return holder + "\n" + (VENDOR / "markdown/LICENSE.txt").read_text(encoding="utf-8").partition("\n")[2]
+
+
+def pdfjs_files(read: Reader) -> dict[str, str]:
+    """The library, its worker, and the decoders for scans. The build copies them as they are, which saves its time."""
+    sources = {"pdf.js": PDFJS_POLYFILLS + read("legacy/build/pdf.mjs"),
+               "pdf_worker.js": PDFJS_POLYFILLS + read("legacy/build/pdf.worker.mjs"),
+               **{name: read(f"wasm/{name}") for name in ["jbig2_nowasm_fallback.js", "openjpeg_nowasm_fallback.js"]}}
+    command = ["esbuild", "--format=esm", "--minify", "--target=ios16.4", "--legal-comments=inline",
+               "--log-level=error"]
+    files = {name: "// @ts-nocheck\n" + subprocess.check_output(command, input=text, encoding="utf-8")
+             for name, text in sources.items()}
+    holder = re.search(r"copyright: '© (.*Pushkarev.*)'", sources["pdf.js"])
+    if not holder:
+        sys.exit("pdf.js has another notice of core-js than before")
+    licenses = {**{title: read(path) for title, path in PDFJS_LICENSES.items()},
+                "core-js": mit_license(f"Copyright (c) {holder[1]}")}
+    return {**files, "LICENSE.txt": "\n".join(f"==== {title} ====\n\n{text}" for title, text in licenses.items())}
+
+
 def qrcode_files(read: Reader) -> dict[str, str]:
-    """The package names its license, but lacks the text, which is that of the other MIT packages."""
     text = read("dist/qrcode.mjs")
     holder = re.search(r"Copyright \(c\) .*", text)
     if not holder or "Licensed under the MIT license" not in text:
         sys.exit("qrcode-generator has another license notice than before")
-    terms = (VENDOR / "markdown/LICENSE.txt").read_text(encoding="utf-8").partition("\n")[2]
-    return {"qrcode.js": "// @ts-nocheck\n" + text, "LICENSE.txt": f"{holder[0].strip()}\n{terms}"}
+    return {"qrcode.js": "// @ts-nocheck\n" + text, "LICENSE.txt": mit_license(holder[0].strip())}
 
 
 def signals_files(read: Reader) -> dict[str, str]:
@@ -144,7 +176,7 @@ def turndown_files(read: Reader) -> dict[str, str]:
 
 def main() -> None:
     makers = {"chrono": chrono_files, "emoji": emoji_files, "highlight": highlight_files, "markdown": markdown_files,
-              "qrcode": qrcode_files, "signals": signals_files, "turndown": turndown_files}
+              "pdfjs": pdfjs_files, "qrcode": qrcode_files, "signals": signals_files, "turndown": turndown_files}
     for name, package in json.loads((VENDOR / "packages.json").read_text()).items():
         with tempfile.TemporaryDirectory() as folder, tarfile.open(fetch(package, folder)) as archive:
             read = reader(archive)

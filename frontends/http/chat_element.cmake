@@ -4,14 +4,15 @@
 # In these modules, the exports of web/embed/stand_ins.js replace those of the same names.
 set(REPLACED compose/drafts compose/old_outbox groups/group_mentions lib/confusables lib/connection lib/download
              files/photo_location lib/forms lib/memory lib/obstacle lib/on_demand lib/storage_name markup/tickets
-             messages/action_list people/online people/status polls/poll_view polls/polls store/overrides)
+             messages/action_list people/online people/status polls/poll_view polls/polls store/overrides
+             files/documents voice/voice)
 # Errors of methods that the chat never calls. Their words in lib/errors.js are left out.
 set(STAFF_REASONS "CHANNEL_(ID_RESERVED|IN_TRASH|MOVED)|DEFAULT_CHANNEL|JOINS_INCOMPLETE|TRASH_FULL|GROUP_NOT_FOUND|\
 TOO_MANY_(ADDITIONS|GROUPS|SCHEDULED|GUEST_CHANNELS|EDITS)|SCHEDULED_NOT_FOUND|GUEST_ENDED|COMMAND_NOT_FOUND|\
 SEARCH_DISABLED|HOST_NOT_ALLOWED|SECOND_FACTOR_REQUIRED|PASSWORDS_DISABLED|OTHER_NAME|MESSAGE_CHANGED")
 set(SHARED_SHEETS style messages/timeline compose/compose files/files apps/apps people/people lib/dialogs)
 # These occur in the chat's scripts, but it shows no element of such a class or id.
-set(UNSTYLED_WORDS "app|channel|check|direct-note|divider-new|field|levels|mentions|poll|unread|versions|thread-(count|last)")
+set(UNSTYLED_WORDS "app|channel|check|direct-note|divider-new|field|file-box|levels|mentions|poll|unread|versions|thread-(count|last)")
 set(SCOPED_GLOBALS "BroadcastChannel, HTMLElement, customElements, document, navigator, setInterval, setTimeout, window")
 
 # The characters that a list of CMake cannot hold.

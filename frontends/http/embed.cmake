@@ -22,6 +22,7 @@ set(rows "")
 set(number 0)
 get_filename_component(PACKED ${OUTPUT}/../packed ABSOLUTE)
 file(MAKE_DIRECTORY ${PACKED})
+file(GLOB unused ${PACKED}/*) # an earlier build has compressed the files that have not changed
 foreach(path IN LISTS files)
   if(path MATCHES "(^|/)[.]|^languages/en[.]json$" OR NOT path MATCHES
      "[.](html|js|mjs|css|svg|png|ico|json|webmanifest|woff2|txt)$")
@@ -39,11 +40,15 @@ foreach(path IN LISTS files)
     string(APPEND rows "    {\"/${path}\", ${row_${digest}}},\n")
     continue()
   endif()
-  # It stores no name and time, so that each build makes the same.
-  execute_process(COMMAND ${GZIP} -12 -c ${file} OUTPUT_FILE ${PACKED}/${number}.gz
-                  COMMAND_ERROR_IS_FATAL ANY)
+  set(packed ${PACKED}/${digest}.gz)
+  list(REMOVE_ITEM unused ${packed})
+  if(NOT EXISTS ${packed})
+    # It stores no name and time, so that each build makes the same.
+    execute_process(COMMAND ${GZIP} -12 -c ${file} OUTPUT_FILE ${packed}.part COMMAND_ERROR_IS_FATAL ANY)
+    file(RENAME ${packed}.part ${packed})
+  endif()
   file(SIZE ${file} size)
-  file(SIZE ${PACKED}/${number}.gz packed_size)
+  file(SIZE ${packed} packed_size)
   if(NOT packed_size LESS size)
     set(packed_size 0)
   endif()
@@ -51,13 +56,16 @@ foreach(path IN LISTS files)
 #embed \"${file}\" suffix(,)
 0};
 static const unsigned char packed_${number}[] = {
-#embed \"${PACKED}/${number}.gz\" limit(${packed_size}) suffix(,)
+#embed \"${packed}\" limit(${packed_size}) suffix(,)
 0};
 ")
   set(row_${digest} "file_${number}, ${size}, packed_${number}, ${packed_size}")
   string(APPEND rows "    {\"/${path}\", ${row_${digest}}},\n")
   math(EXPR number "${number} + 1")
 endforeach()
+if(unused)
+  file(REMOVE ${unused})
+endif()
 file(APPEND ${OUTPUT} "
 const unsigned char embedded_script_hash[STATIC_HASH_BYTES] = {${script_hash}};
 

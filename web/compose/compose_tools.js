@@ -47,10 +47,10 @@ export class ComposeTools {
 
   /**
    * @param {HTMLTextAreaElement} field
-   * @param {HTMLButtonElement} attach
+   * @param {{button: HTMLButtonElement, recordButton: HTMLButtonElement}} uploads
    * @param {() => void} onMeeting
    */
-  constructor(field, attach, onMeeting) {
+  constructor(field, { button: attach, recordButton }, onMeeting) {
     this.#field = field;
     field.addEventListener('input', () => withFormats(() => {}), { once: true });
     field.addEventListener('replace', () => this.#unfinished.splice(0));
@@ -86,7 +86,14 @@ export class ComposeTools {
     meeting.id = 'meeting-button';
     watch(hasMeetings, (isOn) => meeting.toggleAttribute('hidden', !isOn));
     this.#shortcuts.set('U', attach);
-    this.element.append(attach, emoji, meeting, toggle, make('div', { class: 'compose-formats' }, ...formats));
+    this.element.append(
+      attach,
+      recordButton,
+      emoji,
+      meeting,
+      toggle,
+      make('div', { class: 'compose-formats' }, ...formats),
+    );
     // The toolbar is one stop of the Tab key, at a button that is never hidden. The arrows move within it.
     for (const button of this.element.querySelectorAll('button')) button.tabIndex = button === emoji ? 0 : -1;
     this.element.addEventListener('mousedown', (event) => event.preventDefault()); // the box keeps its focus and keyboard

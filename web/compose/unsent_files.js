@@ -29,7 +29,10 @@ const askBeforeLeaving = (event) => {
 export async function copiesOf(uploads) {
   const copies = uploads.map((upload) =>
     upload.data().then(
-      (data) => [new File([data], upload.record.name, { type: upload.record.contentType })],
+      (data) => {
+        const { name, contentType, durationMs } = upload.record;
+        return [Object.assign(new File([data], name, { type: contentType }), { durationMs })];
+      },
       () => [],
     ),
   );
@@ -97,6 +100,10 @@ export class UnsentFiles extends EventTarget {
     );
   }
 
+  get subject() {
+    return this.#memory.subject;
+  }
+
   get drafts() {
     const sent = new Set(this.#sentIds());
     return this.own.filter(({ record }) => !sent.has(record.id));
@@ -139,7 +146,7 @@ export class UnsentFiles extends EventTarget {
   /**
    * Resolves to whether the browser has stored it.
    * @param {Place & {sendUnixMs?: number}} place
-   * @param {File} file
+   * @param {File & {durationMs?: number}} file
    */
   async add({ channelId, thread, sendUnixMs }, file) {
     const { subject, name: authorId, clusterId } = this.#memory;
@@ -149,6 +156,7 @@ export class UnsentFiles extends EventTarget {
       name: file.name,
       contentType: file.type,
       size: file.size,
+      durationMs: file.durationMs,
       subject,
       authorId,
       clusterId,

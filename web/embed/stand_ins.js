@@ -77,6 +77,16 @@ export const CALL_OPTIONS = { retry: true };
 export const button = (label, onclick, className = 'button') =>
   Object.assign(make('button', { type: 'button', class: className }, label), { onclick });
 
+// ---- files/documents.js and voice/voice.js ----
+
+// Text files and PDFs are downloaded. A voice message plays in a dialog, and none is recorded.
+export const documentKind = () => undefined;
+export const documentCard = null;
+export const openDocument = null;
+export const closeDocument = () => {};
+export const voicePlayer = null;
+export const recordButton = () => make('button');
+
 // ---- the rest ----
 
 export const WAITING = t('Waiting for a connection…');

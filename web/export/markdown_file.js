@@ -2,6 +2,7 @@
 // of it can pass for the heading of another message, also for somebody who reads the file's source.
 import { withVisibleControls } from '../lib/bidi.js';
 import { escaped, quoted } from './commonmark.js';
+import { fileLabel } from '../files/file_words.js';
 import { authorOf, isReminder } from '../lib/story.js';
 import { commaList, t } from '../languages/translate.js';
 
@@ -48,7 +49,7 @@ function blocksOf({ message, body, reactions, editorId, isEdited, isDeleted }, h
     `${heading} ${stampOf(Number(message.timestampUnixMs))} · ${name(authorOf(message))}`,
     notes.filter(Boolean).join(' '),
     body && quoted(body),
-    files.map((file) => `- [${inline(file.name)}](${urlOf(`#file=${encodeURIComponent(file.fileId)}`)})`).join('\n'),
+    files.map((file) => `- [${inline(file.durationMs ? fileLabel(file) : file.name)}](${urlOf(`#file=${encodeURIComponent(file.fileId)}`)})`).join('\n'),
     reacted.length > 0 ? t('Reactions: {reactions}', { reactions: reacted.join(' · ') }) : '',
   ];
 }

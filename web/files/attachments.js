@@ -1,9 +1,10 @@
 // The files of a message. Each has its final size from the start, so the timeline does not move when an image loads.
 import { icon, make, setText } from '../lib/dom.js';
-import { fileNameElement, plainName } from './file_words.js';
+import { closeDocument, documentCard, documentKind } from './documents.js';
+import { explainFileError, fileNameElement, plainName } from './file_words.js';
 import { byteCount } from '../lib/format.js';
 import { chooseGround, isTall, NotShowable } from './image_cache.js';
-import { essenceOf, isImage, isUnknown, playerOf } from './media_types.js';
+import { essenceOf, isImage, isRecording, isUnknown, playable, playerOf } from './media_types.js';
 import { onDemand } from '../lib/on_demand.js';
 import {
   forgetImages,
@@ -15,6 +16,8 @@ import {
   retrying,
   startPreviews,
 } from './previews.js';
+import { clock } from '../voice/clock.js';
+import { voicePlayer } from '../voice/voice.js';
 import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
@@ -206,9 +209,11 @@ export function openFile(file) {
   });
 }
 
-/** @param {StoredFile} file */
-function mediaCard(file) {
-  const facts = make('span', { class: 'file-facts', 'data-file-id': file.fileId }, byteCount(Number(file.size)));
+/**
+ * @param {StoredFile} file
+ * @param {HTMLElement} text its name and size
+ */
+function mediaCard(file, text) {
   const button = make(
     'button',
     {
@@ -218,23 +223,37 @@ function mediaCard(file) {
       'aria-haspopup': 'dialog',
     },
     make('span', { class: 'file-icon' }, icon('play', t('Play|verb'))),
-    make('span', { class: 'file-text' }, fileNameElement(file.name), ' ', facts),
+    text,
   );
   button.addEventListener('click', () => openFile(file));
   return button;
 }
 
+/** @param {StoredFile} file The embedded chat has no such player, and uses its dialog. */
+const playerInPlace = (file) =>
+  voicePlayer?.({
+    id: file.fileId,
+    durationMs: Number(file.durationMs),
+    load: async (signal) => playable(file, await client.download(file.fileId, { signal })),
+    explain: explainFileError,
+  });
+
 /** @param {StoredFile} file */
 function fileCard(file) {
-  if (playerOf(file)) return mediaCard(file);
-  const facts = make('span', { class: 'file-facts' });
-  const button = make(
-    'button',
-    { type: 'button', class: 'file-card', title: t('Download {file}', { file: plainName(file.name) }) },
-    make('span', { class: 'file-icon' }, icon('file', t('Download|verb'))),
-    make('span', { class: 'file-text' }, fileNameElement(file.name), ' ', facts),
-  );
-  return saveButton(button, facts, file);
+  const facts = make('span', { class: 'file-facts', 'data-file-id': file.fileId });
+  const text = make('span', { class: 'file-text' }, fileNameElement(file.name), ' ', facts);
+  const title = t('Download {file}', { file: plainName(file.name) });
+  const save = saveButton(make('button', { type: 'button', class: 'icon-button', title }, icon('down')), facts, file);
+  if (documentKind(file)) return documentCard(file, text, save);
+  if (isRecording(file)) {
+    const player = playerInPlace(file);
+    if (player) return make('div', { class: 'file-box' }, player, save, facts);
+    setText(facts, clock(Number(file.durationMs)));
+  }
+  if (playerOf(file)) return mediaCard(file, text);
+  save.className = 'file-card';
+  save.replaceChildren(make('span', { class: 'file-icon' }, icon('file', t('Download|verb'))), text);
+  return save;
 }
 
 /**
@@ -249,7 +268,7 @@ export function attachmentsElement(files) {
     boxes.length > 0 ? make('div', { class: 'images' }, ...boxes) : null,
     ...files.filter((file) => !isImage(file)).map(fileCard),
   );
-  const unknown = files.filter((file) => isUnknown(file) && Number(file.size) > 0);
+  const unknown = files.filter((file) => isUnknown(file) && !documentKind(file) && Number(file.size) > 0);
   Promise.all(unknown.map(probe)).then(() => {
     if (!unknown.some(isImage)) return;
     const redraw = () => element.replaceChildren(...attachmentsElement(files).children);
@@ -272,6 +291,7 @@ export function startAttachments(downloader) {
 function forget(isMeant) {
   dialog?.closeFileDialog(isMeant);
   viewer?.closeViewer(isMeant);
+  closeDocument(isMeant);
   saves?.cancelSaves(isMeant);
   exporter?.closeExport(isMeant);
   forgetImages(isMeant);

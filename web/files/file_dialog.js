@@ -4,10 +4,11 @@ import { openDialog } from '../lib/dialog.js';
 import { make, part, setText } from '../lib/dom.js';
 import { byteCount } from '../lib/format.js';
 import { button } from '../lib/forms.js';
+import { documentKind, openDocument } from './documents.js';
 import { saveBlob } from './file_saves.js';
 import { explainFileError, fileNameElement, plainName } from './file_words.js';
 import { chooseGround, isTall, openImage } from './image_cache.js';
-import { essenceOf, isImage, isUnknown, playerOf, recognize } from './media_types.js';
+import { essenceOf, isImage, isUnknown, playable, playerOf, recognize } from './media_types.js';
 import { hasVideoTrack } from './video_tracks.js';
 import { sentences, t } from '../languages/translate.js';
 
@@ -87,8 +88,14 @@ class FileDialog {
   async #show(blob, file) {
     if (isUnknown(file)) await recognize(file.fileId, blob);
     const kind = playerOf(file);
-    if (kind) {
-      this.#url = URL.createObjectURL(blob.slice(0, blob.size, essenceOf(file)));
+    if (documentKind(file)) {
+      const open = () => {
+        this.close();
+        openDocument(/** @type {any} */ (file), blob);
+      };
+      this.#actions.prepend(make('li', {}, button(t('Open|verb'), open)));
+    } else if (kind) {
+      this.#url = URL.createObjectURL(playable(file, blob));
       this.#play(kind, blob, plainName(file.name));
     } else if (isImage(file)) {
       await this.#showImage(blob, file);

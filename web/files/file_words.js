@@ -1,6 +1,7 @@
 // Names of files and errors about them, as people read them.
 import { make } from '../lib/dom.js';
 import { byteCount, explain } from '../lib/format.js';
+import { clock } from '../voice/clock.js';
 import { t, tn } from '../languages/translate.js';
 
 // Invisible characters, among them those that reverse the text. Joiners belong to ordinary spelling and to emoji.
@@ -31,12 +32,19 @@ export function fileNameElement(name) {
 }
 
 /**
+ * What a file is called where it is only named.
+ * @param {{name: string, durationMs?: number}} file
+ */
+export const fileLabel = ({ name, durationMs }) =>
+  durationMs ? t('Voice message ({duration})', { duration: clock(Math.max(durationMs, 1000)) }) : plainName(name);
+
+/**
  * Stands for a message that has no text.
- * @param {{name: string}[]} files
+ * @param {{name: string, durationMs?: number}[]} files
  */
 export function filesExcerpt(files) {
   if (files.length === 0) return '';
-  const file = plainName(files[0].name);
+  const file = fileLabel(files[0]);
   return files.length > 1 ? tn('{file} and {count} more', '{file} and {count} more', files.length - 1, { file }) : file;
 }
 

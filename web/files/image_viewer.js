@@ -36,7 +36,7 @@ let current = null;
  * @param {string} label
  * @param {() => void} action
  */
-function iconButton(name, label, action, className = '') {
+export function iconButton(name, label, action, className = '') {
   const button = make(
     'button',
     { type: 'button', class: `icon-button ${className}`, 'aria-label': label, title: label },

@@ -44,6 +44,12 @@ export const isImage = (file) => IMAGES.test(essenceOf(file));
  */
 export const playerOf = (file) => MEDIA.exec(essenceOf(file))?.[1];
 
+/** @type {(file: Typed, blob: Blob) => Blob} Its bytes for a player; the file must have one. */
+export const playable = (file, blob) => blob.slice(0, blob.size, essenceOf(file));
+
+/** @param {Typed & {durationMs?: number}} file */
+export const isRecording = (file) => Boolean(file.durationMs) && playerOf(file) === 'audio';
+
 /**
  * True if neither its type nor its name says what it is, and its bytes have not been read.
  * @param {Typed} file

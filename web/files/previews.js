@@ -231,6 +231,10 @@ export async function loadOriginal(file, options) {
     : client.download(file.fileId, options);
 }
 
+/** @type {(file: StoredFile, bytesMax: number, options: import('../raftogram.js').TransferOptions) => Promise<Blob>} */
+export const loadBeginning = ({ fileId, size }, bytesMax, options) =>
+  client.download(fileId, Number(size) > bytesMax ? { ...options, firstBytes: bytesMax } : options);
+
 /**
  * Puts a file's preview into the storage, unless it is there, or would take more than 512 KiB to download. One runs at
  * a time. It never rejects, and ignores files that are no images.

@@ -7,7 +7,7 @@ import { isOfNode } from './upload.js';
 /**
  * @typedef {import('./upload.js').Opened} Opened
  * @typedef {Omit<import('../client/files.js').Request, 'path'>} Request
- * @typedef {{channelId: string, name: string, contentType: string, data: Blob}} NewFile
+ * @typedef {{channelId: string, name: string, contentType: string, durationMs?: number, data: Blob}} NewFile
  * @typedef {{signal: AbortSignal, onProgress: (progress: {loaded: number}) => void}} Attempt
  */
 
@@ -121,12 +121,13 @@ export class Resumable {
   }
 
   /** @type {(file: NewFile, signal: AbortSignal) => Promise<string>} */
-  async #create({ channelId, name, contentType, data }, signal) {
+  async #create({ channelId, name, contentType, durationMs, data }, signal) {
     this.#upload.terminate();
     const type = contentType && `,filetype ${encoded(contentType)}`;
+    const duration = durationMs ? `,durationMs ${encoded(String(durationMs))}` : '';
     const headers = {
       'upload-length': String(data.size),
-      'upload-metadata': `channel ${encoded(channelId)},filename ${encoded(name)}${type}`, // not translated: a header
+      'upload-metadata': `channel ${encoded(channelId)},filename ${encoded(name)}${type}${duration}`, // not translated: a header
     };
     const response = await ask(this.#client, '', { method: 'POST', headers }, { signal });
     // Only the id is kept: the next request may go to another node.

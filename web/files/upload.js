@@ -17,6 +17,7 @@ import { byteLength, cut } from '../lib/text.js';
  * @property {string} name
  * @property {string} contentType
  * @property {number} size
+ * @property {number} [durationMs] of a voice message
  * @property {string} subject
  * @property {string} authorId the chosen name, where nobody logs in
  * @property {string} clusterId in which `thread` is valid
@@ -149,7 +150,8 @@ export class Upload extends EventTarget {
    */
   take(file) {
     this.#data = copies.run(new AbortController().signal, async () => {
-      const data = await withoutLocation(file, loadCleaners).catch((error) => {
+      const cleaned = this.record.durationMs ? Promise.resolve(file) : withoutLocation(file, loadCleaners);
+      const data = await cleaned.catch((error) => {
         if (error.reason !== 'LOCATION_KEPT') throw error;
         this.update({ location: 'kept' });
         return file;
@@ -296,6 +298,12 @@ export class Upload extends EventTarget {
         (problem) => problem,
       );
       if (!error || signal.aborted || channelId !== this.record.channelId) continue;
+      if (error.reason === 'MEMBER_TOO_OLD' && this.record.durationMs) {
+        // Until an upgrade is finalized, a voice message is sent as an ordinary audio file.
+        this.terminate();
+        this.update({ durationMs: 0 });
+        continue;
+      }
       if (isRefusal(error)) throw error;
       if (!isOfNode(error) && this.#failures.blocked >= BLOCKED_FAILURES - 1)
         throw error instanceof RpcError ? error : failure('UPLOAD_BLOCKED');
@@ -315,7 +323,7 @@ export class Upload extends EventTarget {
    */
   async #attempt(channelId, signal) {
     const { client } = this.#context;
-    const { name, contentType, location } = this.record;
+    const { name, contentType, durationMs, location } = this.record;
     if (location === 'kept') throw failure('LOCATION_KEPT');
     if (client.state !== 'open') throw Object.assign(failure('NOT_CONNECTED'), { code: Status.UNAVAILABLE });
     const data = await this.data();
@@ -333,7 +341,7 @@ export class Upload extends EventTarget {
       this.dispatchEvent(new Event('change'));
     };
     const fileId = await this.#send(
-      { channelId, name: validName(name), contentType, data },
+      { channelId, name: validName(name), contentType, durationMs, data },
       { signal: attempt.signal, onProgress },
     )
       .catch((error) => {

@@ -3,8 +3,9 @@ import { icon, make, setText } from '../lib/dom.js';
 import { explainFileError, fileNameElement, plainName } from './file_words.js';
 import { byteCount } from '../lib/format.js';
 import { chooseGround, isPreviewed, openImage } from './image_cache.js';
-import { playerOf } from './media_types.js';
+import { isRecording, playable, playerOf } from './media_types.js';
 import { onDemand } from '../lib/on_demand.js';
+import { voicePlayer } from '../voice/voice.js';
 import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('./upload.js').Upload} Upload */
@@ -50,14 +51,16 @@ export class UploadRow {
    * @param {{onRemove: () => void, announce: (text: string) => void}} [draft] a message has its own buttons and error
    */
   constructor(upload, draft) {
-    const { name } = upload.record;
+    const { id, name, durationMs = 0 } = upload.record;
+    const load = async () => playable(upload.record, await upload.data());
+    const player = isRecording(upload.record) && voicePlayer?.({ id, durationMs, load, explain: explainFileError });
     this.#upload = upload;
     this.#draft = draft;
     /** @type {HTMLElement} */
     this.element = make(
       'li',
       { class: 'upload' },
-      this.#picture,
+      player || this.#picture,
       make('span', { class: 'file-text' }, fileNameElement(name), this.#facts, this.#progress),
       this.#save,
       ...(draft ? [this.#retry, this.#remove] : []),

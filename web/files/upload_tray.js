@@ -2,6 +2,7 @@
 import { icon, make, setText } from '../lib/dom.js';
 import { plainName } from './file_words.js';
 import { UploadRow } from './upload_row.js';
+import { recordButton } from '../voice/voice.js';
 import { sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -43,6 +44,11 @@ export class UploadTray {
     },
     icon('attach'),
   );
+
+  /** @type {import('../voice/recorder.js').Recorder | null} */
+  #recorder = null;
+  /** @type {HTMLButtonElement} */
+  recordButton = recordButton(({ Recorder }) => this.#record(Recorder));
 
   /** @type {HTMLElement} */
   element = make('div', { class: 'upload-tray', id: 'upload-tray', hidden: '' }, this.#list, this.#note);
@@ -86,6 +92,8 @@ export class UploadTray {
   render({ isAllowed, isEditing }) {
     this.#isEditing = isEditing;
     this.button.disabled = !isAllowed || isEditing;
+    this.recordButton.disabled = this.button.disabled;
+    if (this.button.disabled) this.#recorder?.end();
     this.element.classList.toggle('is-closed', !isAllowed);
     if (this.#note.textContent === HAS_FAILED && !this.#shown.some(({ hasFailed }) => hasFailed)) this.#say('');
     else this.#render();
@@ -95,6 +103,7 @@ export class UploadTray {
   show({ channelId, thread }) {
     const place = channelId === null ? null : { channelId, thread };
     if (place && isSamePlace(place, this.#place)) return;
+    this.#recorder?.end();
     this.#place = place;
     this.#say('');
   }
@@ -141,6 +150,26 @@ export class UploadTray {
     if (!this.#place || this.#obstacle) return;
     this.add(this.#place, files);
     this.#field.focus();
+  }
+
+  /** @param {typeof import('../voice/recorder.js').Recorder} Recorder */
+  #record(Recorder) {
+    const place = this.#place;
+    const { subject } = this.#files;
+    this.#say(this.#obstacle);
+    if (!place || this.#obstacle || this.#recorder) return;
+    this.#recorder = new Recorder({
+      tell: (words) => this.#say(words),
+      onClose: () => (this.#recorder = null),
+      // It may exceed the number of files that a message can have: check() says so, and nothing is lost.
+      onRecorded: (file, ending) => {
+        if (subject !== this.#files.subject) return; // the user has logged out
+        this.#files.add(place, file);
+        if (ending === 'send')
+          queueMicrotask(() => isSamePlace(place, this.#place) && this.#field.closest('form')?.requestSubmit());
+      },
+    });
+    this.#recorder.start(this.#field);
   }
 
   /**

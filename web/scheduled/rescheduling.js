@@ -11,10 +11,11 @@ import { toTyped, withEmoji } from '../markup/typed.js';
 import { excerptOf } from '../messages/excerpts.js';
 import { newClientMessageId } from '../raftogram.js';
 import { outgoing } from '../writing/marks.js';
-import { askTime, textBox } from './schedule_dialog.js';
+import { askTime, checkFiles, textBox } from './schedule_dialog.js';
 import { fullText } from './zoned_time.js';
 
 /** @typedef {import('./scheduled_list.js').Item} Item */
+/** @typedef {import('./time_picker.js').When} When */
 /** @typedef {import('./scheduler.js').Scheduler} Scheduler */
 
 const QUOTE = { length: 300, isUnsent: true };
@@ -29,8 +30,8 @@ function clientIdOf({ id, copies }, change) {
   return last.id;
 }
 
-/** @type {(scheduler: Scheduler, item: Item, unixMs: number, changes?: {content?: object, files?: Item['files']}) => Promise<true>} */
-export async function reschedule({ parts: { client }, list }, item, unixMs, { content, files = item.files } = {}) {
+/** @type {(scheduler: Scheduler, item: Item, when: When, changes?: {content?: object, files?: Item['files']}) => Promise<true>} */
+export async function reschedule({ parts: { client }, list }, item, { unixMs, repeat }, { content, files = item.files } = {}) {
   const { id, isReminder, copies } = item;
   const fileIds = await Promise.all(
     files.map(async (file) => {
@@ -40,6 +41,7 @@ export async function reschedule({ parts: { client }, list }, item, unixMs, { co
         channelId,
         name: file.name,
         contentType: file.contentType,
+        durationMs: file.durationMs,
         data: copies[item.files.indexOf(file)],
         retryKey: file.fileId,
       };
@@ -50,10 +52,10 @@ export async function reschedule({ parts: { client }, list }, item, unixMs, { co
     ...item.message,
     ...content,
     fileIds,
-    clientMessageId: clientIdOf(item, JSON.stringify([unixMs, content, fileIds])),
+    clientMessageId: clientIdOf(item, JSON.stringify([unixMs, repeat, content, fileIds])),
   };
   if (message.text !== undefined) delete message.payload;
-  await list.store({ message, isReminder, replacesScheduledId: copies ? '' : id }, unixMs);
+  await list.store({ message, isReminder, repeat, replacesScheduledId: copies ? '' : id }, unixMs);
   return true;
 }
 
@@ -62,6 +64,9 @@ const hasSamePlace = (a, b) =>
   a.isReminder === b.isReminder &&
   a.message.channelId === b.message.channelId &&
   a.message.targetSequence === b.message.targetSequence;
+
+/** @param {When} when */
+const daysOf = ({ repeat }) => String([repeat?.weekdays, repeat?.dayOfMonth || 0, repeat?.timeZone]);
 
 /** @param {Item} item Returns the text that the user has written, and the link that "Remind me" has added. */
 export function partsOf({ text, isReminder }) {
@@ -74,11 +79,11 @@ export function partsOf({ text, isReminder }) {
  * @param {Scheduler} scheduler
  * @param {Item} item
  * @param {Set<string>} knownIds of the items when the edit began. A replacement has a new id.
- * @param {{unixMs: number, content?: object, files: Item['files']}} edited
+ * @param {{when: When, content?: object, files: Item['files']}} edited
  */
-async function saveEdit(scheduler, item, knownIds, { unixMs, content, files }) {
+async function saveEdit(scheduler, item, knownIds, { when, content, files }) {
   try {
-    return await reschedule(scheduler, item, unixMs, { content, files });
+    return await reschedule(scheduler, item, when, { content, files });
   } catch (/** @type {any} */ error) {
     if (error.reason !== 'SCHEDULED_NOT_FOUND') throw error;
     await scheduler.list.load();
@@ -93,7 +98,8 @@ async function saveEdit(scheduler, item, knownIds, { unixMs, content, files }) {
     };
     if (!(await confirmed(question))) return false;
     const removedIds = item.files.filter((file) => !files.includes(file)).map(({ fileId }) => fileId);
-    return reschedule(scheduler, newer, unixMs === item.unixMs ? newer.unixMs : unixMs, {
+    const isAsBefore = when.unixMs === item.unixMs && daysOf(when) === daysOf(item);
+    return reschedule(scheduler, newer, isAsBefore ? newer : when, {
       content,
       files: newer.files.filter(({ fileId }) => !removedIds.includes(fileId)),
     });
@@ -123,18 +129,19 @@ export function edit(scheduler, item) {
   const title = isReminder ? t('Edit the reminder') : t('Edit the scheduled message');
   return askTime(
     client,
-    { title, submit: t('Save'), unixMs: item.unixMs, label: t('Text'), box, notes },
-    async (unixMs) => {
+    { title, submit: t('Save'), unixMs: item.unixMs, repeat: item.repeat, label: t('Text'), box, notes },
+    async (when) => {
       const files = item.files.filter((_, i) => keeps[i].checked);
+      checkFiles(when, files.length > 0);
       if (box.value.trim() === '' && !link && files.length === 0) throw new Error(t('Enter a text.'));
-      if (box.value === toTyped(stored)) return saveEdit(scheduler, item, knownIds, { unixMs, files });
+      if (box.value === toTyped(stored)) return saveEdit(scheduler, item, knownIds, { when, files });
       const text = outgoing(withEmoji(box.value.trimEnd()), stored);
       if (attention.asksAboutEveryone(channel) && !(await isEveryoneAgreed(text, channel?.joinedCount ?? 0, stored)))
         return false;
       const { content } = isReminder
         ? { content: { text: [text, link].filter(Boolean).join('\n\n') } }
         : await held('ScheduleMessage', () => addressed(text));
-      return saveEdit(scheduler, item, knownIds, { unixMs, content: { mentioned: undefined, ...content }, files });
+      return saveEdit(scheduler, item, knownIds, { when, content: { mentioned: undefined, ...content }, files });
     },
   ).finally(() => warnings.clear());
 }

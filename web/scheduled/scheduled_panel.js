@@ -1,7 +1,7 @@
 // The panel that lists scheduled messages and reminders. A cancelled one stays in it, to be brought back.
 //
 // The cluster deletes a cancelled message's files, so the tab downloads them first.
-import { plainName } from '../files/file_words.js';
+import { fileLabel } from '../files/file_words.js';
 import { commaList, t } from '../languages/translate.js';
 import { confirmed } from '../lib/confirm.js';
 import { WAITING } from '../lib/connection.js';
@@ -18,6 +18,7 @@ import { excerptOf } from '../messages/excerpts.js';
 import { afterChange, flush, follow, signal } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { nowMs } from './clock.js';
+import { repeatText } from './repeats.js';
 import { edit, partsOf, reschedule } from './rescheduling.js';
 import { fullText, shortText } from './zoned_time.js';
 
@@ -40,6 +41,7 @@ const FAILURES = {
   USER_DISABLED: t('It was not sent, because your account was disabled in the meantime.'),
   REVOKED: t('It was not sent, because the login that scheduled it was revoked, or your way to log in changed.'),
   TOO_LATE: t('It was not sent, because the server was unavailable for over an hour.'),
+  TIME_ZONE_UNKNOWN: t('It was not sent, because the server does not know its time zone.'),
   RESTORED: t('It is on hold, because the chat was restored from a backup. It may have been sent before that.'),
 };
 
@@ -129,6 +131,7 @@ export class ScheduledPanel {
         const name = item.isReminder ? t('Reminder') : channels.nameOf(item.message.channelId);
         const look = JSON.stringify([
           item.id,
+          item.unixMs, // a series keeps its id
           item.message.channelId,
           name,
           item.isReminder && tab.isConnected, // its message can then be read
@@ -206,8 +209,11 @@ export class ScheduledPanel {
       ' ',
       words,
       ...item.files.map((file) =>
-        make('span', { class: 'hit-file' }, icon('attach', t('File')), make('bdi', {}, plainName(file.name))),
+        make('span', { class: 'hit-file' }, icon('attach', t('File')), make('bdi', {}, fileLabel(file))),
       ),
+      ' ',
+      item.repeat &&
+        make('span', { class: 'hit-file' }, icon('calendar'), failure ? t('It has stopped repeating.') : repeatText(item.repeat)),
       ' ',
       noteOf(item) && make('span', { class: 'draft-context' }, noteOf(item)),
     );
@@ -231,9 +237,11 @@ export class ScheduledPanel {
   #actionsOf(item) {
     if (item.isQueued) return [];
     if (item.copies) return [[item.mayBeSent ? t('Schedule again') : t('Undo'), () => this.#restore(item)]];
+    /** @type {[string, () => Promise<string>][]} For a series it would change the time of all later days. */
+    const sendNow = [[t('Send now'), async () => (await reschedule(this.#scheduler, item, { unixMs: 0 })) && t('It is on its way.')]];
     return [
       [t('Edit or reschedule'), async () => (await edit(this.#scheduler, item)) && t('The change is saved.')],
-      [t('Send now'), async () => (await reschedule(this.#scheduler, item, 0)) && t('It is on its way.')],
+      ...(item.repeat ? [] : sendNow),
       [t('Cancel|a scheduled message'), () => this.#cancel(item)],
     ];
   }
@@ -291,7 +299,7 @@ export class ScheduledPanel {
   /** @param {Item} item */
   async #restore(item) {
     const mustAsk = item.mayBeSent || item.failure || item.unixMs <= nowMs();
-    if (!(await (mustAsk ? edit(this.#scheduler, item) : reschedule(this.#scheduler, item, item.unixMs)))) return false;
+    if (!(await (mustAsk ? edit(this.#scheduler, item) : reschedule(this.#scheduler, item, item)))) return false;
     this.cancelled.value = this.cancelled.value.filter((/** @type {Item} */ other) => other !== item);
     return t('It is scheduled again.');
   }

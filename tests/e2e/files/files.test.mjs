@@ -264,7 +264,13 @@ test('no file gets a type that can run, fakes its extension, or is decoded at an
     [0, /^logo\.svg$/, svg],
     [1, /cv\ufffdfdp\.html$/, '<h1>hi</h1>'],
   ]) {
-    const [download] = await Promise.all([page.waitForEvent('download'), message.locator('.file-card').nth(i).click()]);
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      message
+        .getByTitle(/^Download/)
+        .nth(i)
+        .click(),
+    ]);
     assert.match(download.suggestedFilename(), name);
     assert.equal(readFileSync(await download.path(), 'utf8'), content);
   }

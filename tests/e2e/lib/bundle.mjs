@@ -7,8 +7,10 @@ export const BUNDLE = join(BUILD, 'frontends/http/bundle');
 
 export const CATALOG = /\/\w\w(-\w+)?\.json$/;
 
-// The paths of the versioned files that a reader of English needs.
+const PDFJS = /\/(pdf|pdf_worker|\w+_nowasm_fallback)\.js$/;
+
+// The paths of the versioned files that a reader of English needs, unless they open a PDF.
 export const bundledFiles = (folder = BUNDLE) =>
   readdirSync(folder, { recursive: true })
-    .filter((path) => path.includes('/') && !CATALOG.test(path))
+    .filter((path) => path.includes('/') && !CATALOG.test(path) && !PDFJS.test(path))
     .map((path) => `/${path}`);
