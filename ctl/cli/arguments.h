@@ -91,6 +91,9 @@ struct arguments {
     const char *channel;         /* NULL: not given */
     const char *creator;         /* NULL: not given */
     const char *query;           /* NULL: not given */
+    const char *every;           /* NULL: not given */
+    const char *zone;            /* NULL: not given */
+    const char *with_user;       /* NULL: not given */
     const char *file_type;       /* NULL: not given */
     const char *without;         /* NULL: not given */
     const char *kinds;           /* with commas between them; NULL: not given */

@@ -363,6 +363,10 @@ const struct flag flags[FLAGS_COUNT] = {
                        .repeat = REPEAT_ADDS},
     [FLAG_SHARES_READS] = {.name = "shares-reads",
                            .summary = "its members see how far the others have read"},
+    [FLAG_EVERY] = {.name = "every", TEXT(every), .value = "DAYS", .summary = "repeat it on these days", .repeat = REPEAT_FAILS},
+    [FLAG_ZONE] = {.name = "zone", TEXT(zone), .value = "ZONE", .summary = "a time zone, such as Europe/Berlin"},
+    [FLAG_IN_THREAD] = {.name = "in-thread", .summary = "only messages of threads"},
+    [FLAG_WITH_USER] = {.name = "with-user", TEXT(with_user), .value = "USER", .summary = "only direct channels and threads with this person", .repeat = REPEAT_FAILS},
 };
 
 const struct flag *flag_of_options(option_set options)

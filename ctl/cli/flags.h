@@ -120,6 +120,10 @@ enum flag_id {
     FLAG_ALL_CONVERSATIONS,
     FLAG_METADATA,
     FLAG_SHARES_READS,
+    FLAG_EVERY,
+    FLAG_ZONE,
+    FLAG_IN_THREAD,
+    FLAG_WITH_USER,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags

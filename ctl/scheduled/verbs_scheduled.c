@@ -11,12 +11,14 @@
 #include "cli/moment.h"
 #include "cli/output.h"
 #include "cli/text.h"
+#include "cli/weekdays.h"
 #include "client/input.h"
 #include "client/pager.h"
 #include "files/attachments.h"
 #include "verbs.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define ID_RANDOM_BYTES 16
@@ -24,10 +26,33 @@
     "  WHEN        a duration from now (90m, 3d, 2w), or a time (2027-03-01T09:00+01:00)\n" \
     "              within a year. Without an offset it is UTC.\n"                           \
     "  TEXT        the text; - reads it from stdin\n"                                       \
+    "  -every DAYS -zone ZONE\n" \
+    "              repeats it on these days, at the time that WHEN is in this zone. DAYS is\n" \
+    "              day, weekdays such as mon-fri or mon,thu, or a day of the month: 1 to 31.\n" \
     "  -id ID      the client message id (default: random); a repeat returns the first result\n"
 
 static const char *const headers[] = {"ID", "TIME", "CHANNEL", "FILES", "STATE", "MESSAGE"};
 #define COLUMNS (sizeof(headers) / sizeof(headers[0]))
+
+/* A series shows its days in place of "waiting", so that the columns stay the same. */
+static void add_state(struct table *table, const Raftogram__V1__Scheduled *scheduled)
+{
+    if (scheduled->failure[0] != '\0' ||
+        scheduled->series_case != RAFTOGRAM__V1__SCHEDULED__SERIES_REPEAT) {
+        table_add_text(table, scheduled->failure[0] != '\0' ? scheduled->failure : "waiting");
+        return;
+    }
+    const Raftogram__V1__Repeat *repeat = scheduled->repeat;
+    SCOPED(buf) text = {};
+    buf_append_text(&text, "every:");
+    for (size_t i = 0; i < repeat->n_weekdays; i++) {
+        buf_printf(&text, "%s%s", i > 0 ? "," : "", weekdays_name(repeat->weekdays[i]));
+    }
+    if (repeat->day_of_month != 0) {
+        buf_printf(&text, "%u", repeat->day_of_month);
+    }
+    table_add_text(table, buf_text(&text));
+}
 
 static void print(const struct arguments *arguments, struct table *table,
                   Raftogram__V1__Scheduled *const *list, size_t count)
@@ -43,7 +68,7 @@ static void print(const struct arguments *arguments, struct table *table,
             table_add_text(table, time);
             table_add_text(table, list[i]->is_reminder ? "(reminder)" : message->channel_id);
             table_add_number(table, message->n_file_ids);
-            table_add_text(table, list[i]->failure[0] != '\0' ? list[i]->failure : "waiting");
+            add_state(table, list[i]);
             table_add(table, (struct bytes){message->payload.data, message->payload.len});
         }
     }
@@ -66,8 +91,56 @@ static bool parse_time(const char *text, int64_t *out_unix_ms)
     return true;
 }
 
+/* `out` has space for all weekdays. */
+static bool parse_days(const char *at, Raftogram__V1__Repeat *out)
+{
+    char *end = NULL;
+    const long day = strtol(at, &end, 10);
+    if (end != at) {
+        out->day_of_month = (uint32_t)day;
+        return *end == '\0' && day >= 1 && day <= 31;
+    }
+    bool is_chosen[WEEKDAYS + 1] = {};
+    at = strcmp(at, "day") == 0 ? "mon-sun" : at;
+    do {
+        uint32_t range[WEEKDAYS];
+        const size_t count = weekdays_read(&at, range);
+        if (count == 0 || (*at != ',' && *at != '\0')) {
+            return false;
+        }
+        for (size_t i = 0; i < count; i++) {
+            is_chosen[range[i]] = true;
+        }
+    } while (*at++ == ',');
+    for (uint32_t weekday = 1; weekday <= WEEKDAYS; weekday++) {
+        if (is_chosen[weekday]) {
+            out->weekdays[out->n_weekdays++] = weekday;
+        }
+    }
+    return true;
+}
+
+static bool parse_repeat(const struct arguments *arguments, Raftogram__V1__Repeat *out)
+{
+    if (arguments->every == NULL || arguments->zone == NULL) {
+        complain("-every and -zone need each other: -every mon-fri -zone Europe/Berlin");
+        return false;
+    }
+    if (!parse_days(arguments->every, out)) {
+        complain("-every takes day, weekdays such as mon-fri or mon,thu, or 1 to 31, not \"%s\"",
+                 arguments->every);
+        return false;
+    }
+    if (arguments->file_count > 0) {
+        complain("a repeating message cannot have files");
+        return false;
+    }
+    out->time_zone = field_of_text(arguments->zone);
+    return true;
+}
+
 static int submit(struct cluster *cluster, const struct arguments *arguments, const char *when,
-                  Raftogram__V1__SendMessageRequest message)
+                  Raftogram__V1__SendMessageRequest message, Raftogram__V1__Repeat *repeat)
 {
     Raftogram__V1__ScheduleMessageRequest request = RAFTOGRAM__V1__SCHEDULE_MESSAGE_REQUEST__INIT;
     SCOPED_PROTO Raftogram__V1__ScheduleMessageResponse *response = NULL;
@@ -77,6 +150,7 @@ static int submit(struct cluster *cluster, const struct arguments *arguments, co
     hex_write(random, sizeof(random), id);
     message.client_message_id = arguments->id == NULL ? id : field_of_text(arguments->id);
     request.message = &message;
+    request.repeat = repeat;
     request.is_reminder = message.channel_id[0] == '\0';
     (void)parse_time(when, &request.send_unix_ms); /* a duration counts from after the uploads */
     const struct cluster_call call = {
@@ -108,6 +182,13 @@ static int schedule(struct cluster *cluster, const struct arguments *arguments,
                  when);
         return EXIT_USAGE;
     }
+    const bool repeats = (arguments->options & (OPTION(EVERY) | OPTION(ZONE))) != 0;
+    uint32_t weekdays[WEEKDAYS];
+    Raftogram__V1__Repeat repeat = RAFTOGRAM__V1__REPEAT__INIT;
+    repeat.weekdays = weekdays;
+    if (repeats && !parse_repeat(arguments, &repeat)) {
+        return EXIT_USAGE;
+    }
     Raftogram__V1__SendMessageRequest message = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
     SCOPED(attachments) attachments = {};
     SCOPED(buf) input = {};
@@ -126,7 +207,7 @@ static int schedule(struct cluster *cluster, const struct arguments *arguments,
     }
     message.n_file_ids = attachments.count;
     message.file_ids = attachments.ids;
-    return submit(cluster, arguments, when, message);
+    return submit(cluster, arguments, when, message, repeats ? &repeat : NULL);
 }
 
 static int run_schedule(struct cluster *cluster, const struct arguments *arguments)
@@ -150,17 +231,19 @@ static int run_schedule(struct cluster *cluster, const struct arguments *argumen
 
 const struct verb verb_schedule = {
     .name = "schedule",
-    .synopsis = "CHANNEL WHEN [TEXT|-] [-file FILE]... [-name NAME] [-id ID] [-thread N]",
+    .synopsis = "CHANNEL WHEN [TEXT|-] [-file FILE]... [-name NAME] [-id ID] [-thread N] "
+ "[-every DAYS -zone ZONE]",
     .summary = "Sends a message later",
     .help = WHEN_HELP "  -file FILE, -name NAME, -thread N, -also-in-channel  as for send\n"
                       "\n"
                       "It needs an account. scheduled lists and cancels what waits.\n"
                       "\n"
                       "Examples:\n"
-                      "  raftogramctl schedule general 2h \"The numbers\" -file q3.pdf\n",
+                      "  raftogramctl schedule general 2h \"The numbers\" -file q3.pdf\n"
+ "  raftogramctl schedule general 3d Stand-up -every mon-fri -zone Europe/Berlin\n",
     .operands_min = 2,
     .operands_max = 3,
-    .options = OPTION(ID) | OPTION(FILE) | OPTION(NAME) | OPTION(THREAD) | OPTION(ALSO_IN_CHANNEL),
+    .options = OPTION(ID) | OPTION(FILE) | OPTION(NAME) | OPTION(THREAD) | OPTION(ALSO_IN_CHANNEL) | OPTION(EVERY) | OPTION(ZONE),
     .is_of_channel = true,
     .first_operand = "channel",
     .run = run_schedule,
@@ -173,7 +256,7 @@ static int run_remind(struct cluster *cluster, const struct arguments *arguments
 
 const struct verb verb_remind = {
     .name = "remind",
-    .synopsis = "WHEN TEXT|- [-id ID]",
+    .synopsis = "WHEN TEXT|- [-id ID] [-every DAYS -zone ZONE]",
     .summary = "Sets a reminder for yourself",
     .help = WHEN_HELP "\n"
                       "It arrives in your direct channel with yourself, and notifies you.\n"
@@ -182,7 +265,7 @@ const struct verb verb_remind = {
                       "  raftogramctl remind 45m \"Check the deployment\"\n",
     .operands_min = 2,
     .operands_max = 2,
-    .options = OPTION(ID),
+    .options = OPTION(ID) | OPTION(EVERY) | OPTION(ZONE),
     .run = run_remind,
 };
 

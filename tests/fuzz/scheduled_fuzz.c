@@ -2,7 +2,7 @@
  * forgets its caches after each entry.
  *
  * An entry takes 2 bytes, which choose from small sets so that entries meet. A raw one is followed
- * by its value. Each entry is a minute after the one before. */
+ * by its value. Each entry is a minute after the one before, and from the 32nd on half a day. */
 #include "chat/accounts/account_command.h"
 #include "chat/files/file.h"
 #include "chat/people/erasure.h"
@@ -30,6 +30,11 @@ struct draw {
     uint8_t how;
     struct buf *value;
 };
+
+static uint64_t time_of(uint64_t index)
+{
+    return index * (index < ENTRIES_MAX / 2 ? MINUTE_MS : SCHEDULED_DAY_MS / 2);
+}
 
 static struct command change_account(const struct draw *draw)
 {
@@ -65,10 +70,14 @@ static struct command upload(const struct draw *draw)
 
 static struct command schedule(const struct draw *draw)
 {
+    const bool repeats = (draw->how & 32) != 0;
     const struct scheduled_change change = {
         .removed_id = draw->step == SCHEDULE ? 0 : draw->index - 1 - draw->how / 64,
         .added = {.user_id = draw->step == CANCEL ? (struct bytes){0} : draw->id,
-                  .send_ms = (draw->index + 2) * MINUTE_MS,
+                  .send_ms = time_of(draw->index + 2),
+                  .weekdays = repeats && draw->how % 2 == 0 ? 127 : 0,
+                  .day_of_month = repeats && draw->how % 2 == 1 ? 31 : 0,
+                  .time_zone = bytes_of_text(repeats ? "UTC" : ""),
                   .channel_id = draw->channel_id,
                   .file_ids = {PICK(files, draw->how), (draw->how & 4) != 0 ? FILE_ID_BYTES : 0},
                   .client_message_id = {"id", draw->how / 8 % 2},
@@ -82,10 +91,12 @@ static struct command schedule(const struct draw *draw)
 
 static struct command send_all(const struct draw *draw)
 {
+    const uint64_t nexts[] = {time_of(draw->index) + SCHEDULED_DAY_MS, time_of(draw->index), 0,
+ UINT64_MAX};
     for (uint64_t id = 1; id < draw->index; id++) {
         due_list_add(draw->value,
                      &(struct due_item){draw->subject, id, draw->index - 1 - draw->how % 2,
-                                        .claims.is_forbidden = id % 8 == draw->how / 16});
+                                        .claims.is_forbidden = id % 8 == draw->how / 16, .next_ms = PICK(nexts, draw->how / 2)});
     }
     return (struct command){.kind = COMMAND_SEND_DUE, .value = buf_bytes(draw->value)};
 }
@@ -98,6 +109,9 @@ static struct command make_command(const struct draw *draw, struct input *input)
                                                            : COMMAND_DELETE_CHANNEL,
                                 .channel_id = draw->channel_id};
     case ACCOUNT:
+        if (draw->how >= 128) {
+            return (struct command){.kind = COMMAND_FINALIZE_14, .value = {"\16", 1}};
+        }
         return change_account(draw);
     case UPLOAD:
         return upload(draw);
@@ -125,7 +139,7 @@ static void encode_entry(struct input *input, uint64_t index, struct buf *out)
                               .value = &value};
     account_subject_key(draw.id, guard.subject);
     struct command command = make_command(&draw, input);
-    command.timestamp_ms = (int64_t)index * MINUTE_MS;
+    command.timestamp_ms = (int64_t)time_of(index);
     command.guard = draw.step >= UPLOAD ? guard : command.guard;
     command_encode(&command, out);
     buf_finish(&value);

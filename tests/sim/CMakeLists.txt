@@ -36,8 +36,9 @@ file(GLOB_RECURSE NODE_SIM_NODE_SOURCES CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/no
 list(REMOVE_ITEM NODE_SIM_NODE_SOURCES ${CMAKE_SOURCE_DIR}/node/base/mailbox.c # node_sim_mailbox.c
                                        ${CMAKE_SOURCE_DIR}/node/base/gzip.c)
 list(APPEND NODE_SIM_NODE_SOURCES ${CMAKE_SOURCE_DIR}/node/peer/wire.c)
-# What the job end_streams needs to compose an answer.
-foreach(part streams/answer streams/final_edit attention/mentions attention/mention_text)
+# What the job end_streams needs to compose an answer, and send_scheduled to find a next time.
+foreach(part streams/answer streams/final_edit attention/mentions attention/mention_text
+             scheduled/repeat notices/zone)
   list(APPEND NODE_SIM_NODE_SOURCES ${CMAKE_SOURCE_DIR}/node/services/${part}.c)
 endforeach()
 file(GLOB NODE_SIM_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/node_sim*.c

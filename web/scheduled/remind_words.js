@@ -4,11 +4,14 @@ import { language, locale } from '../languages/translate.js';
 import { plainText } from '../lib/plain_text.js';
 import { DAY_MS } from '../lib/times.js';
 import * as chrono from '../vendor/chrono/chrono.js';
+import { findRepeat } from './repeat_words.js';
+import { firstTime } from './repeats.js';
 import { AHEAD_MAX_MS, HOUR_MS, MORNING_MS, daysUntil, instantsOf, midnightOf, wallOf } from './zoned_time.js';
 
 /** @typedef {{get(field: string): number, isCertain(field: string): boolean, date(): Date}} Fields */
 /** @typedef {{index: number, text: string, start: Fields, end?: Fields, tags(): Set<string>}} Found */
 /** @typedef {{parse(text: string, now: Date, options: object): Found[]}} Parser */
+/** @typedef {{text: string, unixMs?: number, repeat?: import('./repeats.js').Repeat, isSure: boolean}} Reminder */
 /** @typedef {{unixMs: number, isSure: boolean}} Reading */
 
 const NIGHT_END_MS = 5 * HOUR_MS; // until then, "tomorrow" may mean "when I get up"
@@ -63,6 +66,9 @@ const MORE_TIME = either(
   anyOf('dimanche|mañana|lunes|martes|miércoles|jueves|viernes|sábado|domingo|amanhã|feira|غد[اً]+'),
   '明後?日|曜',
 );
+// What may limit a series, or add days to it.
+const MORE_DAYS = either(anyOf('every|each|until|till|except|starting|through'));
+const STARTS_PLAINLY = /^(?!(?:and|or|in|on|for|from|at|but|[Uu][Tt][Cc]|[A-Z]{1,3}T|\p{L}+ time)\b)[\p{L}@]/u;
 const OPEN_END = either(
   String.raw`\d,?$`,
   `${anyOf('before|after|by|until|for|from|of|than|this|is|or|and|mid|first|second|third|fourth|last|other')},?$`,
@@ -185,10 +191,32 @@ function findDates(words, wall, tag) {
   return { ...(isEnglish ? english : own), isEnglish };
 }
 
+/** @type {(words: string, nowMs: number, zones: string[]) => Reminder | undefined} */
+function readSeries(words, nowMs, zones) {
+  const timeZone = zones.find(Boolean);
+  const found = words.length <= PARSED_UNITS_MAX ? findRepeat(words) : undefined;
+  if (!found || !timeZone) return undefined;
+  const { days, clock, rest, isLeading } = found;
+  const [time] = parse(/** @type {Parser} */ (/** @type {unknown} */ (chrono.en)), clock, PROBE);
+  const { sinceMs, isSure } = time ? readClock(time, wallIn(time.start)) : { sinceMs: MORNING_MS, isSure: !clock };
+  const repeat = { ...days, timeZone };
+  const text = rest.replace(JOINT, '').trim();
+  // Such as "until May" or "UTC" after it, or "the first Monday of" before it.
+  const mayGoOn = isLeading ? !JOINT.test(rest) && !(clock && STARTS_PLAINLY.test(text)) : OPEN_END.test(text);
+  const mayHaveMore = MORE_DAYS.test(text) || (!clock && CLOCK.test(text));
+  const isPlain = text !== '' && !mayGoOn && !mayHaveMore;
+  return {
+    text: isPlain || rest.trim() === '' ? text : words.replace(JOINT, ''),
+    unixMs: firstTime(repeat, sinceMs, nowMs),
+    repeat,
+    isSure: isSure && isPlain && zones.length === 1,
+  };
+}
+
 /**
  * `zones`: the device's first. A time is sure only if all of them agree. The text keeps all words that may not have been
  * understood. `tag` is the language that is read beside English.
- * @type {(rest: string, nowMs: number, zones: string[], tag?: string) => {text: string, unixMs?: number, isSure: boolean}}
+ * @type {(rest: string, nowMs: number, zones: string[], tag?: string) => Reminder}
  */
 export function readReminder(rest, nowMs, zones, tag = language) {
   const words = plainText(rest).replace(ME, '');
@@ -197,6 +225,8 @@ export function readReminder(rest, nowMs, zones, tag = language) {
     const at = rest.length - words.length + (words.endsWith(part) ? words.lastIndexOf(part) : words.indexOf(part));
     return rest.slice(at, at + part.length);
   };
+  const series = readSeries(words, nowMs, zones);
+  if (series) return { ...series, text: asTyped(series.text) };
   const whole = asTyped(words.replace(JOINT, ''));
   const { parser, all, isEnglish } = findDates(words, wallOf(nowMs, zones[0]), tag.split('-')[0]);
   const time = all.map(({ text }) => text).join(' '); // "tomorrow to call at 3pm" is suggested as one

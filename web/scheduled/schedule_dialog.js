@@ -5,20 +5,27 @@ import { field, form } from '../lib/forms.js';
 import { knownZones, loadZones } from './clock.js';
 import { TimePicker } from './time_picker.js';
 
+/** @typedef {import('./time_picker.js').When} When */
+
 /** @type {(text: string) => HTMLTextAreaElement} */
 export const textBox = (text) => make('textarea', { id: 'schedule-text', rows: '2', dir: 'auto' }, text);
+
+/** @type {(when: When, hasFiles: boolean) => void} Throws if they do not go together. */
+export function checkFiles({ repeat }, hasFiles) {
+  if (repeat && hasFiles) throw new Error(t('A message that repeats cannot have files.'));
+}
 
 /**
  * Resolves to the result of `save`, or to false if the user closes the dialog. It stays open if `save` throws or returns false.
  * @template Result
  * @param {import('../raftogram.js').Client} client
- * @param {{title: string, submit: string, unixMs?: number, label?: string, box?: HTMLTextAreaElement, notes?: HTMLElement[]}} content
- * @param {(unixMs: number) => Promise<Result | false>} save
+ * @param {{title: string, submit: string, unixMs?: number, repeat?: When['repeat'], label?: string, box?: HTMLTextAreaElement, notes?: HTMLElement[]}} content
+ * @param {(when: When) => Promise<Result | false>} save
  * @returns {Promise<Result | false>}
  */
-export async function askTime(client, { title, submit, unixMs, label = '', box, notes = [] }, save) {
+export async function askTime(client, { title, submit, unixMs, repeat, label = '', box, notes = [] }, save) {
   if (document.getElementById('schedule-dialog')) return false;
-  const picker = new TimePicker(unixMs);
+  const picker = new TimePicker({ unixMs, repeat });
   /** @type {Promise<Result | false>} */
   let saving = Promise.resolve(false);
   const action = async () => {

@@ -1,7 +1,7 @@
 // The part that loads on demand: "Send later", reminders, "Scheduled" in the sidebar, and the line above the message box.
 import { sleep } from '../client/timing.js';
 import { alertWith } from '../compose/send_alerts.js';
-import { t, tn } from '../languages/translate.js';
+import { sentences, t, tn } from '../languages/translate.js';
 import { QUEUED, queuedNote } from '../lib/connection.js';
 import { icon, make, part, setText } from '../lib/dom.js';
 import { UNHELD } from '../lib/held_calls.js';
@@ -12,12 +12,16 @@ import { actions } from '../store/actions.js';
 import { follow } from '../store/effects.js';
 import { session, tab } from '../store/state.js';
 import { outgoing } from '../writing/marks.js';
+import { channelReminder, takeChannel } from './channel_reminder.js';
 import { loadZones, nowMs } from './clock.js';
-import { askTime, textBox } from './schedule_dialog.js';
+import { repeatText } from './repeats.js';
+import { askTime, checkFiles, textBox } from './schedule_dialog.js';
 import { withRemindWords } from './scheduled.js';
 import { ScheduledList } from './scheduled_list.js';
 import { ScheduledPanel } from './scheduled_panel.js';
 import { fullText, shortText } from './zoned_time.js';
+
+/** @typedef {import('./time_picker.js').When} When */
 
 const NOTE_MS = 8000;
 const WORDS_WAIT_MS = 5000;
@@ -70,42 +74,44 @@ export class Scheduler {
     follow(() => this.#draw());
   }
 
-  /** @param {number} [unixMs] is suggested */
-  askSendTime(unixMs) {
+  /** @type {(unixMs: number, hasFiles: boolean) => Promise<When | false>} `unixMs` is suggested. */
+  askSendTime(unixMs, hasFiles) {
     return askTime(
       this.parts.client,
       { title: t('Schedule for later'), submit: t('Schedule|verb'), unixMs },
-      async (chosenMs) => chosenMs,
+      async (when) => {
+        checkFiles(when, hasFiles);
+        return when;
+      },
     );
   }
 
-  /** @param {string} rest what follows /remind. Resolves to what to tell, or to false if the user has cancelled. */
-  async remind(rest) {
-    const { client } = this.parts;
+  /** @param {string} typed what follows /remind. Resolves to what to tell, or to false if the user has cancelled. */
+  async remind(typed) {
+    const { client, channels } = this.parts;
     /** @type {typeof import('./remind_words.js') | undefined} Without it, the dialog asks. */
     let words;
     const loading = withRemindWords((module) => {
       words = module;
     });
-    const [zones] = await Promise.all([loadZones(client), Promise.race([loading, sleep(WORDS_WAIT_MS)])]);
-    const { text = rest, unixMs = 0, isSure = false } = words?.readReminder(rest, nowMs(), zones) ?? {};
-    if (isSure) return this.#setReminder(text, unixMs);
+    const [zones, { channelId, rest }] = await Promise.all([
+      loadZones(client),
+      takeChannel(typed, channels),
+      Promise.race([loading, sleep(WORDS_WAIT_MS)]),
+    ]);
+    const { text = rest, unixMs = 0, repeat, isSure = false } = words?.readReminder(rest, nowMs(), zones) ?? {};
+    /** @type {(final: string, when: When) => Promise<string | false>} */
+    const save = channelId ? channelReminder(this, channelId) : (final, when) => this.#setReminder(final, when);
+    if (isSure) return save(text, { unixMs, repeat });
     const box = textBox(text);
-    const notes = words?.isRepeated(rest)
-      ? [make('p', { class: 'part-note' }, t('A reminder does not repeat. Choose one time.'))]
-      : [];
-    return askTime(
-      client,
-      {
-        title: t('Remind me'),
-        submit: t('Set reminder'),
-        unixMs,
-        label: t('About|what a reminder is about'),
-        box,
-        notes,
-      },
-      (chosenMs) => this.#setReminder(box.value, chosenMs),
-    );
+    const notes =
+      !repeat && words?.isRepeated(rest)
+        ? [make('p', { class: 'part-note' }, t('If it is to repeat, choose that under “Repeat”.'))]
+        : [];
+    const labels = channelId
+      ? { title: t('Schedule for later'), submit: t('Schedule|verb'), label: t('Your message in {channel}', { channel: channels.nameOf(channelId) }) }
+      : { title: t('Remind me'), submit: t('Set reminder'), label: t('About|what a reminder is about') };
+    return askTime(client, { ...labels, unixMs, repeat, box, notes }, (when) => save(box.value, when));
   }
 
   /** @param {string} address of a message. The reminder has none of its text, which may be deleted meanwhile. */
@@ -115,7 +121,7 @@ export class Scheduler {
     const outcome = await askTime(
       this.parts.client,
       { title: t('Remind me about this message'), submit: t('Set reminder'), label: t('Note (optional)'), box },
-      (unixMs) => this.#setReminder(box.value, unixMs, link),
+      (when) => this.#setReminder(box.value, when, link),
     );
     if (!outcome) return;
     const note = alertWith(outcome);
@@ -128,20 +134,20 @@ export class Scheduler {
   }
 
   /** @param {import('../store/actions.js').Action} action */
-  sendReminder({ key, args: { text, unixMs } }) {
+  sendReminder({ key, args: { text, unixMs, repeat } }) {
     return this.list.store(
-      { message: { authorId: tab.name, text, clientMessageId: key }, isReminder: true },
+      { message: { authorId: tab.name, text, clientMessageId: key }, isReminder: true, repeat },
       unixMs,
       UNHELD,
     );
   }
 
-  /** @type {(typed: string, unixMs: number, link?: string) => Promise<string>} */
-  async #setReminder(typed, unixMs, link = '') {
+  /** @type {(typed: string, when: When, link?: string) => Promise<string>} */
+  async #setReminder(typed, { unixMs, repeat }, link = '') {
     const text = wellFormed([outgoing(withEmoji(typed.trim())), link].filter(Boolean).join('\n\n'));
     if (!text) throw new Error(t('Enter what to remind you of.'));
-    return (await actions.append('remind', { text, unixMs }))
-      ? t('You will be reminded on {date}.', { date: fullText(unixMs) })
+    return (await actions.append('remind', { text, unixMs, repeat }))
+      ? sentences(t('You will be reminded on {date}.', { date: fullText(unixMs) }), repeat && repeatText(repeat))
       : QUEUED;
   }
 

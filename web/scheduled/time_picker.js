@@ -1,10 +1,15 @@
-// Presets and a custom time, with the result in words.
+// Presets, a custom time and a repetition, with the result in words.
 import { locale, sentences, t } from '../languages/translate.js';
 import { make, setText } from '../lib/dom.js';
 import { field } from '../lib/forms.js';
 import { deviceZone } from '../lib/times.js';
 import { nowMs } from './clock.js';
+import { RepeatPicker } from './repeat_picker.js';
+import { firstTime, repeatText, upcoming } from './repeats.js';
 import { AHEAD_MAX_MS, MINUTE_MS, fullText, instantsOf, presetsAt, shortText, wallOf } from './zoned_time.js';
+
+/** @typedef {import('./repeats.js').Repeat} Repeat */
+/** @typedef {{unixMs: number, repeat?: Repeat}} When */
 
 const WRONG_CLOCK_MS = 2 * MINUTE_MS;
 const DEFAULT_PRESET = 2;
@@ -39,7 +44,7 @@ export class TimePicker {
   );
   #zoneField = field(t('Time zone'), this.#zone);
   #second = make('input', { type: 'checkbox' });
-  #repeat = make(
+  #twice = make(
     'label',
     { class: 'check' },
     this.#second,
@@ -49,6 +54,9 @@ export class TimePicker {
   #text = make('b', { role: 'status' });
   #givenMs;
   #unixMs = NaN;
+  #days;
+  /** @type {Repeat | undefined} */
+  #repeat;
   /** @type {HTMLElement[]} */
   elements = [
     make(
@@ -57,15 +65,22 @@ export class TimePicker {
       ...[...this.#presets, this.#custom].map(({ element }) => element),
     ),
     this.#fields,
-    this.#repeat,
+    this.#twice,
     this.#zoneField,
   ];
 
   /** @type {HTMLElement} */
   result = make('p', { id: 'schedule-result' }, this.#text, ' ', this.#note);
 
-  /** @param {number} [givenMs] is preselected, unless it has passed */
-  constructor(givenMs = 0) {
+  /** @param {Partial<When>} given is preselected, unless it has passed */
+  constructor({ unixMs = 0, repeat }) {
+    if (repeat && repeat.timeZone !== deviceZone()) {
+      this.#zone.append(make('option', { value: repeat.timeZone }, nameOf(repeat.timeZone)));
+      this.#zone.value = repeat.timeZone;
+    }
+    this.#days = new RepeatPicker(repeat);
+    this.elements.splice(-1, 0, ...this.#days.elements);
+    const givenMs = upcoming(repeat, unixMs, nowMs());
     this.#givenMs = givenMs;
     const isGiven = givenMs > nowMs();
     (isGiven ? this.#custom : this.#presets[DEFAULT_PRESET]).radio.checked = true;
@@ -76,7 +91,7 @@ export class TimePicker {
 
   /** @param {string[]} zones */
   offer([, saved]) {
-    if (!saved || this.#zone.length > 1) return;
+    if (!saved || [...this.#zone.options].some(({ value }) => value === saved)) return;
     this.#zone.append(make('option', { value: saved }, t('{zone} (your account)', { zone: nameOf(saved) })));
     this.#draw();
   }
@@ -85,15 +100,18 @@ export class TimePicker {
     [...this.#presets, this.#custom].find(({ radio }) => radio.checked)?.radio.focus();
   }
 
-  /** Returns the time that is shown, or throws why it cannot be used. */
+  /** @returns {When} what is shown. Throws why that cannot be used. */
   read() {
     const problem = this.#problem;
-    if (!problem) return this.#unixMs;
+    if (!problem) return { unixMs: this.#unixMs, repeat: this.#repeat };
     this.#draw();
     throw new Error(problem);
   }
 
   get #problem() {
+    if (this.#repeat?.weekdays?.length === 0) return t('Choose a day of the week.');
+    if (this.#repeat?.timeZone === '')
+      return t('To repeat it, set your time zone under “Notifications”. This device does not name one.');
     if (Number.isNaN(this.#unixMs)) return t('Enter a date and a time.');
     if (this.#unixMs <= nowMs()) return t('That time has passed.');
     return this.#unixMs > nowMs() + AHEAD_MAX_MS ? t('Choose a time within a year.') : '';
@@ -119,16 +137,24 @@ export class TimePicker {
     const { instants, isSkipped } = wall > 0 ? instantsOf(wall, zone) : { instants: [NaN], isSkipped: false };
     const typedMs = instants[this.#second.checked ? instants.length - 1 : 0];
     const isUnchanged = typedMs === this.#givenMs - (this.#givenMs % MINUTE_MS); // it keeps its seconds
-    this.#unixMs = preset?.unixMs ?? (isUnchanged ? this.#givenMs : typedMs);
+    const days = this.#days.update(wall);
+    this.#repeat = days && { ...days, timeZone: zone };
+    if (this.#repeat) {
+      const firstMs = wall > 0 ? firstTime(this.#repeat, wall, nowMs()) : NaN;
+      this.#unixMs = isUnchanged && firstMs === typedMs ? this.#givenMs : firstMs;
+    } else {
+      this.#unixMs = preset?.unixMs ?? (isUnchanged ? this.#givenMs : typedMs);
+    }
     this.#fields.hidden = Boolean(preset);
-    this.#repeat.hidden = Boolean(preset) || instants.length < 2;
+    this.#twice.hidden = Boolean(preset || days) || instants.length < 2;
     this.#zoneField.hidden = this.#zone.length < 2;
     setText(this.#text, this.#unixMs ? fullText(this.#unixMs, zone) : '');
     setText(
       this.#note,
       sentences(
+        days && !this.#problem && repeatText(days),
         this.#problem || t('The time zone is {zone}.', { zone: nameOf(zone) }),
-        isSkipped && t('The clocks skip the time that you entered, so it has moved forward.'),
+        isSkipped && !days && t('The clocks skip the time that you entered, so it has moved forward.'),
         Math.abs(nowMs() - Date.now()) > WRONG_CLOCK_MS &&
           t('This device’s clock differs from the server’s, which says {time}.', { time: shortText(nowMs(), zone) }),
       ),

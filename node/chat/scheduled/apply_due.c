@@ -1,6 +1,7 @@
 /* Sends the scheduled messages that the leader has found due. Each is stored and removed, or fails,
  * or is left for a later command, whatever becomes of the others. */
 #include "base/errors.h"
+#include "chat/link_previews/apply_cards.h"
 #include "chat/accounts/apply_accounts.h"
 #include "chat/channels/apply_access.h"
 #include "chat/make_private/apply_former_ids.h"
@@ -10,6 +11,8 @@
 #include "chat/scheduled/apply_scheduled.h"
 #include "chat/scheduled/failures.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 struct batch {
@@ -51,6 +54,7 @@ static enum command_outcome store(struct batch *batch, struct overlay_channel *c
     message.channel_id = conversation_plain_id(channel_id(channel));
     chat->applier.item_count = 0;
     channel->pins++;
+    records_drop_refused_cards(&batch->records, &message);
     const bool is_marked = is_reminder || is_to_self(&batch->records, &message);
     message.kind = is_marked ? COMMAND_SEND_DUE : COMMAND_SEND_MESSAGE; /* see reminder.h */
     records_fail(&batch->records, is_reminder ? apply_send_to(chat, channel, &message, &result)
@@ -82,6 +86,20 @@ static struct overlay_channel *find_channel(struct record_access *records,
     return rc == 0 && apply_life_of(channel) == scheduled->life ? channel : NULL;
 }
 
+/* Returns "ID:SEND_MS", where the scheduled id stands in for a missing client_message_id. */
+static struct bytes name_occurrence(const struct scheduled *series, uint64_t id,
+                                    char out[static COMMAND_ID_BYTES_MAX])
+{
+    size_t size = series->client_message_id.size;
+    if (size > 0) {
+        memcpy(out, series->client_message_id.data, size);
+    } else {
+        size = (size_t)snprintf(out, COMMAND_ID_BYTES_MAX, "%016" PRIx64, id);
+    }
+    size += (size_t)snprintf(out + size, COMMAND_ID_BYTES_MAX - size, ":%" PRIu64, series->send_ms);
+    return (struct bytes){out, size};
+}
+
 /* Returns the failure, after which nothing has changed; empty if it is sent. */
 static struct bytes send_to(struct batch *batch, struct overlay_channel *channel,
                             const struct due_item *item, const struct scheduled *scheduled)
@@ -92,9 +110,15 @@ static struct bytes send_to(struct batch *batch, struct overlay_channel *channel
     struct scheduled_content content;
     channel->pins++;
     RECORDS_GET(records, &content, scheduled_content_record, subject, item->id);
-    scheduled_remove(records, subject, item->id, scheduled);
-    channel->pins--;
     struct command message = scheduled_message(scheduled, &content);
+    char client_id[COMMAND_ID_BYTES_MAX];
+    if (scheduled_repeats(scheduled)) {
+        message.client_message_id = name_occurrence(scheduled, item->id, client_id);
+        scheduled_move(records, subject, item->id, *scheduled, item->next_ms);
+    } else {
+        scheduled_remove(records, subject, item->id, scheduled);
+    }
+    channel->pins--;
     scheduled_complete(&message, batch->command, &item->claims);
     enum command_outcome outcome = COMMAND_FORBIDDEN;
     if (records->rc == 0 &&
@@ -175,6 +199,13 @@ static bool is_of_paused_token(struct record_access *records, const struct due_i
     return false;
 }
 
+/* False for a command that another has overtaken, or that has waited too long. */
+static bool is_next_time(const struct scheduled *series, uint64_t next_ms, uint64_t now_ms)
+{
+    return next_ms >= scheduled_next_ms_min(series, now_ms) &&
+           next_ms <= now_ms + SCHEDULED_AHEAD_MS_MAX;
+}
+
 /* Returns as send_to(), and also an empty failure if a later command has to try again. */
 static struct bytes attempt(struct batch *batch, const struct due_item *item,
                             const struct scheduled *scheduled)
@@ -188,13 +219,20 @@ static struct bytes attempt(struct batch *batch, const struct due_item *item,
     if (is_of_paused_token(records, item, scheduled)) {
         return bytes_of_text("TOKEN_PAUSED");
     }
+    const bool repeats = scheduled_repeats(scheduled);
+    if (repeats && !is_next_time(scheduled, item->next_ms, records->now_ms)) {
+        return bytes_of_text(item->next_ms == 0 ? "TIME_ZONE_UNKNOWN" : "");
+    }
     if (scheduled_is_reminder(scheduled)) {
         struct overlay_channel *own =
             scheduled_open_own(records, batch->command, scheduled, &batch->opening);
         return own != NULL ? send_to(batch, own, item, scheduled) : (struct bytes){0};
     }
     if (records->now_ms - scheduled->send_ms > SCHEDULED_LATE_MS_MAX) {
-        return bytes_of_text("TOO_LATE");
+        if (repeats) {
+            scheduled_move(records, item->subject.data, item->id, *scheduled, item->next_ms);
+        }
+        return bytes_of_text(repeats ? "" : "TOO_LATE");
     }
     struct overlay_channel *channel = find_channel(records, scheduled);
     return channel != NULL ? send_to(batch, channel, item, scheduled)

@@ -44,6 +44,17 @@ void scheduled_discard_files(struct record_access *records, const uint8_t *subje
     }
 }
 
+void scheduled_move(struct record_access *records, const uint8_t *subject, uint64_t id,
+                    struct scheduled scheduled, uint64_t next_ms)
+{
+    const struct scheduled_number weight = {scheduled.weight};
+    records_put(records, RECORD_KEY(scheduled_time_record, scheduled.send_ms, subject, id),
+                (struct bytes){0});
+    scheduled.send_ms = next_ms;
+    RECORDS_PUT(records, &scheduled, scheduled_record, subject, id);
+    RECORDS_PUT(records, &weight, scheduled_time_record, next_ms, subject, id);
+}
+
 void scheduled_fail(struct record_access *records, const uint8_t *subject, uint64_t id,
                     struct scheduled scheduled, struct bytes failure)
 {

@@ -15,6 +15,9 @@ void scheduled_remove(struct record_access *records, const uint8_t *subject, uin
 /* Discards those that the command has not used since. */
 void scheduled_discard_files(struct record_access *records, const uint8_t *subject,
                              const struct scheduled *removed);
+/* Moves a series to its next time. */
+void scheduled_move(struct record_access *records, const uint8_t *subject, uint64_t id,
+                    struct scheduled scheduled, uint64_t next_ms);
 /* Its time is over, and it stays listed. */
 void scheduled_fail(struct record_access *records, const uint8_t *subject, uint64_t id,
                     struct scheduled scheduled, struct bytes failure);

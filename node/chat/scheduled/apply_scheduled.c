@@ -6,6 +6,8 @@
 #include "chat/files/apply_files.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_send.h"
+#include "chat/link_previews/apply_cards.h"
+#include "chat/link_previews/cards.h"
 #include "chat/metadata/metadata.h"
 
 #include <string.h>
@@ -80,6 +82,9 @@ static enum command_outcome try_sending(struct step *step, struct overlay_channe
     enum command_outcome outcome = COMMAND_OK;
     size_t count = 0;
     scheduled_complete(&message, step->command, &step->change.claims);
+    if (step->change.removed_id != 0) { /* it can still be changed while previews are off */
+        records_drop_refused_cards(records, &message);
+    }
     const struct list *savepoint = apply_savepoint(chat);
     records_fail(records, apply_try_message(chat, &message, out, &outcome));
     const size_t item_count = chat->applier.item_count;
@@ -117,7 +122,7 @@ static enum command_outcome add(struct step *step)
     }
     added->cluster_id = (struct bytes){records->chat->applier.working.cluster_id, CLUSTER_ID_BYTES};
     added->credential = find_credential(step);
-    added->weight = 1 + (content->payload.size + content->extras.size) / WEIGHT_BYTES +
+    added->weight = 1 + (content->payload.size + content->extras.size + content->link_previews.size) / WEIGHT_BYTES +
                     added->file_ids.size / FILE_ID_BYTES;
     struct overlay_channel *channel = NULL;
     enum command_outcome outcome = COMMAND_OK;
@@ -144,6 +149,16 @@ static enum command_outcome add(struct step *step)
 
 /* ---- the command ---- */
 
+/* The clocks may skip the next time of a series. A replacement that keeps the moved time must not
+ * make that the time of all later days. */
+static void keep_time_of_day(struct scheduled *added, const struct scheduled *removed)
+{
+    if (scheduled_repeats(added) && added->send_ms == removed->send_ms &&
+        bytes_equal(added->time_zone, removed->time_zone)) {
+        added->time_of_day_ms = removed->time_of_day_ms;
+    }
+}
+
 static enum command_outcome change_list(struct step *step)
 {
     struct record_access *records = &step->records;
@@ -154,6 +169,7 @@ static enum command_outcome change_list(struct step *step)
             return COMMAND_SCHEDULED_NOT_FOUND;
         }
         scheduled_remove(records, step->subject, removed_id, &removed);
+        keep_time_of_day(&step->change.added, &removed);
     }
     const enum command_outcome outcome =
         step->change.added.user_id.size > 0 ? add(step) : COMMAND_OK;
@@ -201,10 +217,16 @@ int apply_scheduled(struct chat *chat, const struct command *command, struct com
     };
     out->outcome = COMMAND_REFUSED;
     if (scheduled_change_decode(command->value, &step.change) != 0 ||
-        !metadata_is_valid(command->metadata)) {
+        !metadata_is_valid(command->metadata) ||
+        !link_cards_are_valid(command->link_previews, false)) {
+        return 0;
+    }
+    if (scheduled_repeats(&step.change.added) &&
+        chat->applier.working.command_format < COMMAND_DAILY_FORMAT) {
         return 0;
     }
     step.change.content.metadata = command->metadata;
+    step.change.content.link_previews = command->link_previews;
     if (step.change.added.user_id.size == 0) {
         out->outcome = change_list(&step);
     } else if (is_by_author(&step)) {

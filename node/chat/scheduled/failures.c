@@ -29,6 +29,7 @@ static const struct failure {
     {COMMAND_OK, "REVOKED", N_("the login or token that scheduled it was revoked")},
     {COMMAND_OK, "TOKEN_PAUSED", N_("the creator of the token that scheduled it is disabled")},
     {COMMAND_OK, "TOO_LATE", N_("the server could not send it within an hour of its time")},
+    {COMMAND_OK, "TIME_ZONE_UNKNOWN", N_("the server does not know its time zone")},
     {COMMAND_OK, "RESTORED",
      N_("the server was restored from a backup, so it may have been sent or cancelled before")},
 };

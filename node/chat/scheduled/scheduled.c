@@ -8,6 +8,8 @@
 #include "chat/record_codec.h"
 #include "store/message_extras.h"
 
+#include <sys/param.h>
+
 struct bytes scheduled_failure(const struct scheduled *scheduled,
                                const uint8_t cluster_id[CLUSTER_ID_BYTES])
 {
@@ -16,6 +18,16 @@ struct bytes scheduled_failure(const struct scheduled *scheduled,
     return is_restored && scheduled->failure.size == 0 && !scheduled_is_reminder(scheduled)
                ? bytes_of_text("RESTORED")
                : scheduled->failure;
+}
+
+uint64_t scheduled_next_ms_min(const struct scheduled *scheduled, uint64_t now_ms)
+{
+    /* Half a day apart, so that a leader with other rules for the zone does not repeat a day. */
+    const uint64_t apart_ms = scheduled->send_ms + SCHEDULED_DAY_MS / 2;
+    /* A late reminder stands for all that were missed. A message may still be in time for today. */
+    const uint64_t in_time_ms =
+        scheduled_is_reminder(scheduled) ? now_ms + 1 : now_ms - MIN(now_ms, SCHEDULED_LATE_MS_MAX);
+    return MAX(apart_ms, in_time_ms);
 }
 
 struct command scheduled_message(const struct scheduled *scheduled,
@@ -31,6 +43,7 @@ struct command scheduled_message(const struct scheduled *scheduled,
         .payload = content->payload,
         .extras = content->extras,
         .metadata = content->metadata,
+        .link_previews = content->link_previews,
         .mentions = scheduled->mentions,
         .target_sequence = scheduled->target_sequence,
         .thread = (uint8_t)scheduled->thread,
@@ -78,6 +91,9 @@ static bool is_addition(const struct scheduled_change *change)
         (message.target_sequence != 0 || message.extras.size > 0)) {
         return false;
     }
+    if (scheduled_repeats(&change->added) && message.payload.size > SERIES_PAYLOAD_BYTES_MAX) {
+        return false;
+    }
     return are_claims(&change->claims) && change->added.failure.size == 0 &&
            change->added.credential == 0 &&
            message.payload.size + message.extras.size <= SCHEDULED_CONTENT_BYTES_MAX &&
@@ -112,12 +128,20 @@ static const struct record_field item_fields[] = {
     RECORD_NUMBER(due_item, claims.on_channel),
     RECORD_NUMBER(due_item, claims.on_about_channel),
     RECORD_NUMBER(due_item, claims.is_forbidden),
+    RECORD_NUMBER(due_item, next_ms), /* since command format 14, and omitted if it is 0 */
 };
+
+static bool decode_item(struct bytes encoded, struct due_item *out)
+{
+    *out = (struct due_item){0};
+    return record_decode(item_fields, RECORD_COUNT(item_fields) - 1, encoded, out) == 0 ||
+           record_decode(item_fields, RECORD_COUNT(item_fields), encoded, out) == 0;
+}
 
 void due_list_add(struct buf *list, const struct due_item *item)
 {
     struct buf encoded = {0};
-    record_encode(item_fields, RECORD_COUNT(item_fields), item, &encoded);
+    record_encode(item_fields, RECORD_COUNT(item_fields) - (item->next_ms == 0), item, &encoded);
     command_append_sized(list, buf_bytes(&encoded));
     list->failed |= buf_failed(&encoded);
     buf_finish(&encoded);
@@ -129,7 +153,7 @@ size_t due_list_decode(struct bytes list, struct due_item out[DUE_ITEMS_MAX])
     size_t count = 0;
     for (struct bytes item; bytes_reader_left(&reader) > 0; count++) {
         if (count == DUE_ITEMS_MAX || command_take_sized(&reader, DUE_ITEM_BYTES_MAX, &item) != 0 ||
-            record_decode(item_fields, RECORD_COUNT(item_fields), item, &out[count]) != 0 ||
+            !decode_item(item, &out[count]) ||
             out[count].subject.size != ACCOUNT_KEY_BYTES || out[count].weight > UINT32_MAX ||
             !are_claims(&out[count].claims)) {
             return 0;

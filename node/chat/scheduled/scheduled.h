@@ -5,7 +5,10 @@
  * refused, and gives its cost and weight. The entry that later sends the message also removes it
  * from the list, so a repeated command finds nothing to do, and a new leader needs no state. Each
  * message records the cluster's id. A restore changes that id, and so holds the messages back
- * without rewriting them. */
+ * without rewriting them.
+ *
+ * A repeating message, or *series*, keeps its id and moves to its next time instead. The leader
+ * computes that time, because it needs the time zones, and apply checks that it is plausible. */
 #ifndef RAFTOGRAM_CHAT_SCHEDULED_H
 #define RAFTOGRAM_CHAT_SCHEDULED_H
 
@@ -23,6 +26,10 @@
 #define SCHEDULED_FAILURE_BYTES_MAX 32
 #define SCHEDULED_SEED_BYTES 16
 #define SCHEDULED_NO_TOKEN UINT64_MAX /* a password or a JWT */
+#define SCHEDULED_ZONE_BYTES_MAX 64
+/* Of a series. Its id needs space for a suffix, and the author's allowance pays for it only once. */
+#define SERIES_CLIENT_ID_BYTES_MAX 200
+#define SERIES_PAYLOAD_BYTES_MAX (64u << 10)
 
 /* ---- records ---- */
 
@@ -47,6 +54,11 @@ struct scheduled {
     /* Since command format 13: the created_index of the token that scheduled it, which a renewal
      * keeps, or SCHEDULED_NO_TOKEN. 0: unknown, and the record ends before. */
     uint64_t credential;
+    /* Since command format 14, only of a series. It has either weekdays or a day of the month. */
+    uint64_t weekdays; /* bit 0 is Monday */
+    uint64_t day_of_month;
+    struct bytes time_zone;
+    uint64_t time_of_day_ms; /* local; a change of the clocks may move one send_ms away from it */
 };
 RECORD_TYPE(scheduled_record, struct scheduled, const uint8_t subject[ACCOUNT_KEY_BYTES],
             uint64_t id);
@@ -55,7 +67,8 @@ RECORD_TYPE(scheduled_record, struct scheduled, const uint8_t subject[ACCOUNT_KE
 struct scheduled_content {
     struct bytes payload;
     struct bytes extras;
-    struct bytes metadata; /* a command has it as an option, not in its value */
+    struct bytes metadata;      /* a command has it as an option, not in its value */
+    struct bytes link_previews; /* the same */
 };
 RECORD_TYPE(scheduled_content_record, struct scheduled_content,
             const uint8_t subject[ACCOUNT_KEY_BYTES], uint64_t id);
@@ -81,6 +94,14 @@ static inline bool scheduled_is_reminder(const struct scheduled *scheduled)
 {
     return scheduled->channel_id.size == 0;
 }
+
+static inline bool scheduled_repeats(const struct scheduled *scheduled)
+{
+    return scheduled->time_zone.size > 0;
+}
+
+/* Returns the earliest time to which a series may move once it is due. */
+uint64_t scheduled_next_ms_min(const struct scheduled *scheduled, uint64_t now_ms);
 
 /* True if this token may have scheduled the message. If the credential is unknown, that is any
  * token that is older than the message. */
@@ -122,7 +143,7 @@ void scheduled_change_encode(const struct scheduled_change *change, struct buf *
 /* ---- the value of a COMMAND_SEND_DUE: a list of these ---- */
 
 #define DUE_ITEMS_MAX 64
-#define DUE_ITEM_BYTES_MAX 64
+#define DUE_ITEM_BYTES_MAX 80
 
 struct due_item {
     struct bytes subject;
@@ -130,6 +151,7 @@ struct due_item {
     uint64_t as_of; /* as in a guard: the claims were valid at this index */
     uint64_t weight;
     struct scheduled_claims claims;
+    uint64_t next_ms; /* of a series; 0: none, or the leader does not know its time zone */
 };
 void due_list_add(struct buf *list, const struct due_item *item);
 /* Returns the number of items; 0 if the list is malformed. */

@@ -31,6 +31,11 @@ static void describe_change(const struct command *command, struct buf *out)
         buf_printf(out, " send_ms=%" PRIu64 " bytes=%zu", change.added.send_ms,
                    change.content.payload.size);
     }
+    if (scheduled_repeats(&change.added)) {
+        buf_printf(out, " weekdays=%" PRIu64 " day_of_month=%" PRIu64 " time_zone=",
+                   change.added.weekdays, change.added.day_of_month);
+        command_describe_text(change.added.time_zone, out);
+    }
 }
 
 static struct command_footprint due_footprint(const struct command *command)

@@ -1,6 +1,7 @@
 /* The records of scheduled messages. */
 #include "chat/attention/mention_list.h"
 #include "chat/files/file.h"
+#include "chat/link_previews/cards.h"
 #include "chat/metadata/metadata.h"
 #include "chat/records/checking.h"
 #include "chat/scheduled/scheduled.h"
@@ -28,14 +29,30 @@ static const struct record_field fields[] = {
     RECORD_INTERNAL(scheduled, weight, 0),
     RECORD_FIELD(scheduled, failure, SCHEDULED_FAILURE_BYTES_MAX, MEANS_TEXT),
     RECORD_INTERNAL(scheduled, credential, 0),
+    RECORD_NUMBER(scheduled, weekdays),
+    RECORD_NUMBER(scheduled, day_of_month),
+    RECORD_FIELD(scheduled, time_zone, SCHEDULED_ZONE_BYTES_MAX, MEANS_TEXT),
+    RECORD_NUMBER(scheduled, time_of_day_ms),
 };
+
+static bool is_valid_repeat(const struct scheduled *scheduled)
+{
+    if (!scheduled_repeats(scheduled)) {
+        return (scheduled->weekdays | scheduled->day_of_month | scheduled->time_of_day_ms) == 0;
+    }
+    const bool has_days = (scheduled->weekdays != 0) != (scheduled->day_of_month != 0) &&
+                          scheduled->weekdays < 1u << 7 && scheduled->day_of_month <= 31;
+    return has_days && scheduled->time_of_day_ms < SCHEDULED_DAY_MS &&
+           scheduled->file_ids.size == 0 &&
+           scheduled->client_message_id.size <= SERIES_CLIENT_ID_BYTES_MAX;
+}
 
 static bool is_scheduled(const void *value)
 {
     const struct scheduled *scheduled = value;
     return account_is_id(scheduled->user_id) && scheduled->thread <= THREAD_AND_CHANNEL &&
            scheduled->file_ids.size % FILE_ID_BYTES == 0 && scheduled->weight <= UINT32_MAX &&
-           mention_list_is_valid(scheduled->mentions, 1);
+           mention_list_is_valid(scheduled->mentions, 1) && is_valid_repeat(scheduled);
 }
 
 static bool is_whole(struct checker *checker, const uint8_t *subject, uint64_t id)
@@ -66,7 +83,7 @@ const struct record_type scheduled_record = {
     .name = "scheduled message",
     .format = 12,
     .key = {KEY_TAG("Lm"), KEY_SCHEDULED},
-    .value = {VALUE_STRUCT(scheduled, fields), .optional_count = 1, .is_valid = is_scheduled},
+    .value = {VALUE_STRUCT(scheduled, fields), .optional_count = 5, .later_count = 4, .is_valid = is_scheduled},
     .on_export = EXPORTED,
     .if_lost = IF_LOST,
     .reconcile = release_stray_files,
@@ -80,19 +97,21 @@ static const struct record_field content_fields[] = {
     RECORD_BYTES(scheduled_content, payload, SCHEDULED_CONTENT_BYTES_MAX),
     RECORD_INTERNAL(scheduled_content, extras, MESSAGE_EXTRAS_BYTES_MAX),
     RECORD_FIELD(scheduled_content, metadata, METADATA_BYTES_MAX, MEANS_METADATA),
+    RECORD_INTERNAL(scheduled_content, link_previews, LINK_CARDS_BYTES_MAX),
 };
 
 static bool is_content(const void *value)
 {
     const struct scheduled_content *content = value;
-    return message_extras_are_valid(content->extras) && metadata_is_valid(content->metadata);
+    return message_extras_are_valid(content->extras) && metadata_is_valid(content->metadata) &&
+           link_cards_are_valid(content->link_previews, false);
 }
 
 const struct record_type scheduled_content_record = {
     .name = "scheduled content",
     .format = 12,
     .key = {KEY_TAG("Lc"), KEY_SCHEDULED},
-    .value = {VALUE_STRUCT(scheduled_content, content_fields), .optional_count = 1,
+    .value = {VALUE_STRUCT(scheduled_content, content_fields), .optional_count = 2, .later_count = 1,
               .is_valid = is_content},
     .on_export = EXPORTED,
     .if_lost = IF_LOST,

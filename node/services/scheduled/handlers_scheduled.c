@@ -6,6 +6,7 @@
 #include "dispatch/handler.h"
 #include "services/accounts/accounts.h"
 #include "services/messages/messages.h"
+#include "services/scheduled/repeat.h"
 #include "services/scheduled/rows.h"
 #include "services/scheduled/scheduled.h"
 
@@ -39,7 +40,8 @@ static bool prepare_change(struct work *work, const struct scheduled_change *cha
     scheduled_change_encode(change, &value);
     struct command command = {.kind = COMMAND_SCHEDULED,
                               .value = buf_bytes(&value),
-                              .metadata = change->content.metadata};
+                              .metadata = change->content.metadata,
+                              .link_previews = change->content.link_previews};
     work_name_sender(work, &command);
     work->expected_rows += ROWS;
     work->command.failed |= buf_failed(&value);
@@ -79,10 +81,68 @@ static size_t count_given_users(const Raftogram__V1__Mentioned *given)
     return count;
 }
 
+static const char *find_repeat_error(const Raftogram__V1__Repeat *repeat,
+                                     const struct command *message)
+{
+    if ((repeat->n_weekdays > 0) == (repeat->day_of_month > 0)) {
+        return "repeat needs either weekdays or day_of_month";
+    }
+    for (size_t i = 0; i < repeat->n_weekdays; i++) {
+        if (repeat->weekdays[i] < 1 || repeat->weekdays[i] > 7) {
+            return "repeat.weekdays must be 1 to 7, for Monday to Sunday";
+        }
+    }
+    if (repeat->day_of_month > 31) {
+        return "repeat.day_of_month must be 1 to 31";
+    }
+    if (message->file_ids.size > 0) {
+        return "a repeating message cannot have files";
+    }
+    if (message->client_message_id.size > SERIES_CLIENT_ID_BYTES_MAX) {
+        return "the client_message_id of a repeating message has at most 200 bytes";
+    }
+    return NULL;
+}
+
+static bool add_repeat(struct work *work, const Raftogram__V1__Repeat *repeat,
+                       const struct command *message, struct scheduled *added)
+{
+    const char *error = find_repeat_error(repeat, message);
+    if (error != NULL) {
+        return work_refuse_field(work, "INVALID_FIELD", error);
+    }
+    if (message->payload.size > SERIES_PAYLOAD_BYTES_MAX) {
+        return work_refuse_field(work, "PAYLOAD_TOO_LARGE",
+                                 "a repeating message has at most 64 KiB");
+    }
+    for (size_t i = 0; i < repeat->n_weekdays; i++) {
+        added->weekdays |= 1u << (repeat->weekdays[i] - 1);
+    }
+    added->day_of_month = repeat->day_of_month;
+    added->time_zone = bytes_of_text(repeat->time_zone);
+    const int rc = repeat_set_time_of_day(added);
+    if (rc == ERR_NOT_FOUND) {
+        return work_refuse_field(work, "INVALID_FIELD",
+                                 "repeat.time_zone is not in this server's tzdata: use an IANA "
+                                 "name, such as Europe/Berlin");
+    }
+    if (rc != 0) {
+        work_finish_with_error(work, rc);
+        return false;
+    }
+    if (chat_command_format(work->dispatch->chat) < COMMAND_DAILY_FORMAT) {
+        work->request.outcome = NODE_FORMAT_TOO_NEW;
+        work->request.lagging = RAFT_NO_MEMBER;
+        work_finish_with_outcome(work);
+        return false;
+    }
+    return true;
+}
+
 static bool prepare_addition(struct work *work, const struct command *message)
 {
     const Raftogram__V1__ScheduleMessageRequest *request = (const void *)work->call->request;
-    if (message->payload.size + message->extras.size + message->metadata.size >
+    if (message->payload.size + message->extras.size + message->metadata.size + message->link_previews.size >
         SCHEDULED_CONTENT_BYTES_MAX) {
         return work_refuse_field(work, "PAYLOAD_TOO_LARGE",
                                  "a scheduled message has at most 3064 KiB");
@@ -102,9 +162,12 @@ static bool prepare_addition(struct work *work, const struct command *message)
                   .given_user_count = count_given_users(request->message->mentioned),
                   .about_channel_id = bytes_of_text(request->message->about_channel_id),
                   .seed = {seed, sizeof(seed)}},
-        .content = {message->payload, message->extras, message->metadata},
+        .content = {message->payload, message->extras, message->metadata, message->link_previews},
         .claims.on_about_channel = message->about_reach,
     };
+    if (request->repeat != NULL && !add_repeat(work, request->repeat, message, &change.added)) {
+        return false;
+    }
     if (request->replaces_scheduled_id[0] != '\0') {
         change.removed_id = read_removed_id(request->replaces_scheduled_id);
     }
@@ -167,6 +230,10 @@ static void respond_from_request(struct work *work)
     scheduled.message = request->message;
     scheduled.send_unix_ms = request->send_unix_ms;
     scheduled.is_reminder = request->is_reminder;
+    if (request->repeat != NULL) {
+        scheduled.series_case = RAFTOGRAM__V1__SCHEDULED__SERIES_REPEAT;
+        scheduled.repeat = request->repeat;
+    }
     respond(work, &scheduled);
 }
 

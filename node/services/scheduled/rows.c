@@ -66,15 +66,18 @@ static void fill_mentions(struct arena *arena, const struct scheduled *stored,
     }
 }
 
-static void fill_extras(struct arena *arena, struct bytes encoded,
+static void fill_extras(struct arena *arena, const struct scheduled_content *content,
                         Raftogram__V1__SendMessageRequest *out)
 {
     Raftogram__V1__StoredMessage shown = RAFTOGRAM__V1__STORED_MESSAGE__INIT;
     struct message_extras extras;
-    (void)message_extras_decode(encoded, &extras);
+    (void)message_extras_decode(content->extras, &extras);
+    extras.link_previews = content->link_previews;
     extras_rows_fill(&extras, arena_new(arena, extras_rows_size(&extras)), &shown);
     out->n_buttons = shown.n_buttons;
     out->buttons = shown.buttons;
+    out->n_link_previews = shown.n_link_previews;
+    out->link_previews = shown.link_previews;
     out->about_thread_sequence = extras.thread_sequence;
     if (extras.layout != NULL) {
         out->layout = shown.layout;
@@ -103,10 +106,22 @@ static void fill_message(struct arena *arena, const struct scheduled *stored,
         hex_write((const uint8_t *)stored->file_ids.data + i * FILE_ID_BYTES, FILE_ID_BYTES, id);
         PROTO_ADD_VALUE(arena, out, file_ids, id);
     }
-    if (content->extras.size > 0) {
-        fill_extras(arena, content->extras, out);
+    if (content->extras.size > 0 || content->link_previews.size > 0) {
+        fill_extras(arena, content, out);
     }
     metadata_map_set(arena, &out->base, content->metadata);
+}
+
+static void fill_repeat(struct arena *arena, const struct scheduled *stored,
+                        Raftogram__V1__Repeat *out)
+{
+    for (uint32_t weekday = 1; weekday <= 7; weekday++) {
+        if ((stored->weekdays >> (weekday - 1) & 1) != 0) {
+            PROTO_ADD_VALUE(arena, out, weekdays, weekday);
+        }
+    }
+    out->day_of_month = (uint32_t)stored->day_of_month;
+    out->time_zone = arena_text(arena, stored->time_zone);
 }
 
 int scheduled_row_load(struct work *work, uint64_t id, struct scheduled_row *row)
@@ -131,6 +146,10 @@ int scheduled_row_load(struct work *work, uint64_t id, struct scheduled_row *row
     out->is_reminder = scheduled_is_reminder(&row->stored);
     out->failure = arena_text(arena, scheduled_failure(&row->stored, meta.cluster_id));
     fill_message(arena, &row->stored, &content, PROTO_SET(arena, out, message));
+    if (scheduled_repeats(&row->stored)) {
+        out->series_case = RAFTOGRAM__V1__SCHEDULED__SERIES_REPEAT;
+        fill_repeat(arena, &row->stored, PROTO_SET(arena, out, repeat));
+    }
     return follow_move(work, subject, row);
 }
 

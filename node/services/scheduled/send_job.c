@@ -6,6 +6,7 @@
 #include "base/errors.h"
 #include "chat/scheduled/scheduled_queries.h"
 #include "services/job_list.h"
+#include "services/scheduled/repeat.h"
 
 #include <string.h>
 
@@ -80,7 +81,7 @@ static int take_entry(void *context, struct bytes key, struct bytes value)
     return ++search->look_count == LOOKS_MAX || search->weight >= weight_max ? ERR_FULL : 0;
 }
 
-static int add_item(const struct job_step *step, struct due_item item, struct buf *list)
+static int add_item(const struct job_step *step, struct due_item item, uint64_t now_ms, struct buf *list)
 {
     SCOPED(buf) memory = {};
     struct scheduled scheduled;
@@ -88,6 +89,10 @@ static int add_item(const struct job_step *step, struct due_item item, struct bu
         CHAT_FIND(step->chat, &memory, &scheduled, scheduled_record, item.subject.data, item.id);
     if (rc == 0 && !scheduled_is_reminder(&scheduled)) {
         rc = step->settings->find_claims(step->settings->context, &scheduled, &item.claims);
+    }
+    if (rc == 0 && scheduled_repeats(&scheduled)) {
+        rc = repeat_find_next(&scheduled, now_ms, &item.next_ms);
+        rc = rc == ERR_NOT_FOUND ? 0 : rc; /* apply then stops it, and tells its author */
     }
     if (rc == 0) {
         due_list_add(list, &item);
@@ -103,7 +108,7 @@ static int propose(struct job_step *step, struct search *search)
     int rc = 0;
     for (size_t i = 0; i < search->count; i++) {
         search->items[i].as_of = as_of;
-        const int item_rc = add_item(step, search->items[i], &list);
+        const int item_rc = add_item(step, search->items[i], search->now_ms, &list);
         rc = item_rc != 0 ? item_rc : rc;
     }
     if (list.size > 0) {

@@ -65,7 +65,7 @@ test('a recurrence opens the dialog, also in a time zone that Intl refuses', asy
   await see(page, '#later-button');
   await page.fill('#composer-text', '/remind me to pay weekdays at 11am');
   await press(page, 'Send');
-  await see(page, '#schedule-dialog', /does not repeat.*11:00.*The time zone is GMT\+5:30/s);
+  await see(page, '#schedule-dialog', /If it is to repeat.*11:00.*The time zone is GMT\+5:30/s);
   await press(page, 'Set reminder');
   await see(page, '#composer-notice', /You will be reminded on .*11:00/);
   assert.equal((await listed())[0].sendUnixMs % (24 * HOUR_MS), 5.5 * HOUR_MS);

@@ -64,7 +64,16 @@ test('/remind is not sure of what has two readings, and keeps the text', () => {
     'at 25:00',
     'saturday 3pm',
     'next friday',
-    'every monday',
+    'every other monday',
+    'every 2 weeks',
+    'every month',
+    'every day at 3',
+    'every day at 25:00',
+    'every monday until May',
+    'every day at 9 UTC',
+    'every day except on sundays',
+    'the first monday of every month',
+    'every month on the 32nd',
     'tomorrow at 2:30am',
     'tomorrow at 9 EST',
     'friday 12am',
@@ -74,9 +83,6 @@ test('/remind is not sure of what has two readings, and keeps the text', () => {
     'in 2 months',
     'on 3/4 at 3pm',
     'on Christmas at 3pm',
-    'weekdays at 3pm',
-    'mondays at 3pm',
-    'daily at 3pm',
     'on the 30th at 3pm',
     'payday at 3pm',
     '20 Aprl at 3pm',
@@ -118,7 +124,6 @@ test('/remind suggests the likelier reading', () => {
   for (const [rest, text, utc] of [
     ['me to call at 3', 'call', '03-27T14:00'],
     ['me tomorrow to call at 3pm', 'tomorrow to call at 3pm', '03-28T13:00'],
-    ['me to call weekdays at 3pm', 'call weekdays at 3pm', '03-27T14:00'],
     ['me in 2 months to call', 'call', '05-27T10:00'],
     ['me to call monday at 9 UTC', 'call', '03-29T09:00'],
   ])
@@ -191,4 +196,23 @@ test('/remind reads other digits and spaces, and keeps them in the text', () => 
     const expected = { text, unixMs: at('04-20T13:00'), isSure: true };
     assert.deepEqual(readReminder(rest, SATURDAY, [BERLIN], tag), expected, rest);
   }
+});
+
+test('/remind reads a repetition, which begins on its next day', () => {
+  for (const [words, days, utc] of [
+    ['every weekday at 9', { weekdays: [1, 2, 3, 4, 5] }, '03-29T07:00'],
+    ['every Monday and Thursday at 9:30', { weekdays: [1, 4] }, '03-29T07:30'],
+    ['at 3pm every sat, tue', { weekdays: [2, 6] }, '03-27T14:00'],
+    ['on Fridays at noon', { weekdays: [5] }, '04-02T10:00'],
+    ['every day', { weekdays: [1, 2, 3, 4, 5, 6, 7] }, '03-28T07:00'],
+    ['daily at 2:30am', { weekdays: [1, 2, 3, 4, 5, 6, 7] }, '03-29T00:30'], // the clocks skip tomorrow's
+    ['every month on the 1st', { dayOfMonth: 1 }, '04-01T07:00'],
+    ['on the last day of every month at 5pm', { dayOfMonth: 31 }, '03-31T15:00'],
+  ]) {
+    const expected = { text: 'call Ann', unixMs: at(utc), repeat: { ...days, timeZone: BERLIN }, isSure: true };
+    for (const rest of [`me ${words} to call Ann`, `me to call Ann ${words}`, `call Ann ${words}`])
+      assert.deepEqual(readReminder(rest, SATURDAY, [BERLIN]), expected, rest);
+  }
+  assert.equal(readReminder('every day at 9 Stand-up', SATURDAY, [BERLIN]).isSure, true);
+  assert.equal(readReminder('me every day to call', SATURDAY, [BERLIN, 'Asia/Tokyo']).isSure, false);
 });

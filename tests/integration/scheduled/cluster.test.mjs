@@ -8,7 +8,7 @@ import { until } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
 import { download } from '../lib/files.mjs';
 import { MockS3, isMarker } from '../lib/s3.mjs';
-import { Scheduling } from './scheduling.mjs';
+import { DAILY, Scheduling } from './scheduling.mjs';
 
 let world, boss, s3;
 
@@ -74,6 +74,9 @@ test('each is sent once when the leader is killed, and a cancellation deletes th
   );
   const texts = Array.from({ length: 50 }, (_, i) => `${i} ${'x'.repeat(16000)}`);
   for (const text of texts) await boss.schedule(channelId, text, { fileIds: text === texts[49] ? [fileId] : [] });
+  const author = await world.person('daily', ['boss']);
+  await author.call('CreateChannel', { channelId: 'series' });
+  for (const text of texts) await author.schedule('series', text, {}, { repeat: DAILY });
   const leader = await world.cluster.leader();
   world.advance();
   await until('the first', async () => (await boss.call('ReadHistory', { channelId, limit: 1 })).messages.length > 0, {
@@ -83,6 +86,8 @@ test('each is sent once when the leader is killed, and a cancellation deletes th
   const next = await world.cluster.leader();
   assert.deepEqual(await boss.settled(), {});
   assert.deepEqual(await boss.texts(channelId), texts);
+  await world.pass(0, author);
+  assert.deepEqual(await author.texts('series'), texts);
   assert.equal((await download(next, fileId, world.team.root)).text, 'sent');
   await until('the deletion', async () => (await s3.list()).filter(({ key }) => !isMarker(key)).length === 1);
 });

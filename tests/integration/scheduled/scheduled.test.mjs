@@ -42,14 +42,6 @@ const refuses = async (call, outcome) => assert.equal(await outcomeOf(call), out
 const channel = async (channelId) => (await boss.call('CreateChannel', { channelId })) && channelId;
 const statusOf = async (fileId, { session }) => (await download(node, fileId, session)).status;
 
-async function restart(whileStopped) {
-  await world.cluster.stopNode(0);
-  await whileStopped();
-  world.cluster.startAll();
-  await world.cluster.leader();
-  await world.cluster.ready(node);
-}
-
 test('only what could be sent now can be scheduled, by an account and for itself', async () => {
   const reader = await world.person('rea', ['reader']);
   const hidden = (await boss.call('CreatePrivateChannel')).channel.channelId;
@@ -296,7 +288,7 @@ test('files are held for their author alone; after an outage a message is too la
   await refuses(dee.schedule(id, 'x', {}, { replacesScheduledId: held[2].scheduledId }), GONE);
   await dee.schedule('', 'however late');
   const loose = await dee.upload(id, 'data');
-  await restart(() => world.advance(2 * HOUR_MS));
+  await world.restart(() => world.advance(2 * HOUR_MS));
   await until('the sweep', async () => (await statusOf(loose, dee)) === 404);
   assert.deepEqual(
     await Promise.all([late, kept, cancelled, dropped].map((fileId) => statusOf(fileId, dee))),
@@ -348,7 +340,7 @@ for (const flags of [['-keep-credentials'], []]) {
       assert.ok(Number((await offlineJson(node, ['drill'])).fileCount) >= 2);
     }
     await world.team.call(world.team.root, 'Compact');
-    await restart(async () => {
+    await world.restart(async () => {
       const [backup, store] = [join(world.cluster.dir, userId), join(node.dataDir, 'store', 'data.mdb')];
       writeFileSync(store, readFileSync(store, 'latin1').replaceAll('to be damaged', 'to be DAMAGED'), 'latin1');
       assert.match(

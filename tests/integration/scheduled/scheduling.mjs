@@ -7,6 +7,7 @@ import { base64, textOf } from '../lib/conversations.mjs';
 import { upload } from '../lib/files.mjs';
 
 export const STEP_MS = 10 * 60000;
+export const DAILY = { weekdays: [1, 2, 3, 4, 5, 6, 7], timeZone: 'UTC' };
 const ROLES = `    boss: {channels: {"*": [read, send, create, manage, moderate, send_as]}, conversations: [create], cluster: [users]}
     guest: {channels: {"*": [read, send]}}
 `;
@@ -21,7 +22,7 @@ export class Scheduling {
     self.cluster = self.team.cluster;
     Object.assign(
       self.team.operator,
-      bearer(self.team.issuer.token('operator', ['admin'], { exp: Math.floor((Date.now() + DAY_MS / 2) / 1000) })),
+      bearer(self.team.issuer.token('operator', ['admin'], { exp: Math.floor((Date.now() + 100 * DAY_MS) / 1000) })),
     );
     self.advance(0);
     await self.team.start();
@@ -37,6 +38,23 @@ export class Scheduling {
   advance(ms = STEP_MS) {
     this.aheadMs += ms;
     for (const node of this.cluster.nodes) setClock(node, this.aheadMs);
+  }
+
+  /** For a single node, which believes a large step of its clock only at a start. @param {() => unknown} whileStopped */
+  async restart(whileStopped) {
+    await this.cluster.stopNode(0);
+    await whileStopped();
+    this.cluster.startAll();
+    await this.cluster.leader();
+    await this.cluster.ready(this.cluster.nodes[0]);
+  }
+
+  /** Advances, and waits until nothing of this person's is due. @param {number} ms @param {any} person */
+  async pass(ms, person) {
+    if (ms > STEP_MS) await this.restart(() => this.advance(ms));
+    else this.advance(ms);
+    const isDue = ({ failure, sendUnixMs }) => !failure && Number(sendUnixMs) <= this.now;
+    await until('nothing to be due', async () => !(await person.list()).some(isDue), { every: 100 });
   }
 
   /** @param {string} id @param {string[]} [roles] */

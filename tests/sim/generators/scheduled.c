@@ -1,6 +1,7 @@
 /* Schedules, replaces and cancels messages and reminders. The leader's job sends them. Each must be
  * stored exactly once, by the entry that takes it off the list, and never before its time, after
- * its cancellation or after its author was disabled. */
+ * its cancellation or after its author was disabled. A series is stored by each entry that
+ * moves it on, unless that is too late. */
 #include "chat/scheduled/scheduled_queries.h"
 #include "generators/generator.h"
 
@@ -20,6 +21,7 @@ struct item {
     uint64_t id;
     uint64_t send_ms;
     raft_index life; /* 0: a reminder */
+    bool repeats;
     bool was_disabled;
     unsigned stored_count; /* by the current entry */
 };
@@ -64,6 +66,11 @@ static bool generate(void *context, struct team_draft *draft)
             .thread = target != 0 ? THREAD_ONLY : THREAD_NONE,
             .mentions = {"\3bob", sizeof("\3bob")},
         };
+        if (model->count % 3 == 0) {
+            change.added.weekdays = 127;
+            change.added.time_zone = bytes_of_text("UTC");
+            change.added.time_of_day_ms = change.added.send_ms % SCHEDULED_DAY_MS;
+        }
     }
     scheduled_change_encode(&change, &draft->value);
     draft->command = (struct command){.kind = COMMAND_SCHEDULED,
@@ -91,12 +98,13 @@ static struct item *find_item(struct model *model, struct bytes text)
     return &model->items[strtoul(copy + sizeof(PREFIX) - 1, NULL, 10)];
 }
 
-static enum state read_state(struct chat *chat, const struct item *item)
+static enum state read_state(struct chat *chat, const struct item *item, uint64_t *send_ms)
 {
     struct scheduled stored;
     if (!team_is_found(CHAT_FIND(chat, NULL, &stored, scheduled_record, item->subject, item->id))) {
         return GONE;
     }
+    *send_ms = stored.send_ms;
     return stored.weight > 0 ? WAITING : FAILED;
 }
 
@@ -121,6 +129,7 @@ static void follow_change(struct model *model, const struct team_entry *entry)
         item->state = WAITING;
         item->id = entry->result.sequence;
         item->send_ms = change.added.send_ms;
+        item->repeats = scheduled_repeats(&change.added);
         item->life = channel != TEAM_NONE ? team_life(&entry->after->channels[channel]) : 0;
         account_subject_key(change.added.user_id, item->subject);
     }
@@ -178,14 +187,21 @@ static void follow_sending(struct model *model, const struct team_entry *entry)
                      entry->before->channels[i].last_sequence);
     }
     for (struct item *item = model->items; item < model->items + model->count; item++) {
+        uint64_t send_ms = item->send_ms;
         const enum state state =
-            item->state == WAITING ? read_state(entry->reference, item) : item->state;
-        const bool is_sent = item->state == WAITING && state == GONE;
-        expect(entry, state == item->state || item->send_ms <= model->now_ms, "is early");
+            item->state == WAITING ? read_state(entry->reference, item, &send_ms) : item->state;
+        const bool has_moved = send_ms != item->send_ms;
+        const bool is_late = item->life != 0 && item->send_ms + SCHEDULED_LATE_MS_MAX < model->now_ms;
+        const bool is_sent =
+            item->repeats ? has_moved && !is_late : item->state == WAITING && state == GONE;
+        expect(entry, (state == item->state && !has_moved) || item->send_ms <= model->now_ms, "is early");
+        expect(entry, !item->repeats || state == item->state || state == FAILED, "ends a series");
+        expect(entry, (send_ms - item->send_ms) % SCHEDULED_DAY_MS == 0, "lets a series drift");
         expect(entry, item->stored_count <= is_sent, "stores a message that it must not");
         expect(entry, item->stored_count == is_sent || reading.has_missed, "loses a message");
         expect(entry, !is_sent || !item->was_disabled, "sends for a disabled account");
         item->state = state;
+        item->send_ms = send_ms;
         item->stored_count = 0;
     }
     if (sim_one_in(entry->sim, 8)) {
@@ -220,7 +236,9 @@ static void compare(const void *context, const struct team_replica *replica)
 {
     const struct model *model = context;
     for (const struct item *item = model->items; item < model->items + model->count; item++) {
-        if (item->state != UNKNOWN && read_state(replica->chat, item) != item->state) {
+        uint64_t send_ms = item->send_ms;
+        if (item->state != UNKNOWN &&
+ (read_state(replica->chat, item, &send_ms) != item->state || send_ms != item->send_ms)) {
             sim_violation(replica->sim, "scheduled message %llu on %s differs from the model",
                           (unsigned long long)item->id, replica->name);
         }

@@ -1,4 +1,5 @@
 /* What apply decides about scheduled messages, whatever the leader proposes. */
+#include "chat/records/record_queries.h"
 #include "unit/chat/scheduled/scheduled_fixture.h"
 
 #include <stdio.h>
@@ -107,6 +108,90 @@ static void test_receipts_are_limited_and_those_of_listed_and_recent_ones_stay(v
     fixture_close(&f);
 }
 
+/* ---- series ---- */
+
+#define NEXT_MS (DUE_MS + SCHEDULED_DAY_MS)
+
+static struct scheduled_change daily(const char *channel_id)
+{
+    struct scheduled_change change = later(channel_id);
+    change.added.weekdays = 127;
+    change.added.time_zone = bytes_of_text("UTC");
+    change.added.time_of_day_ms = DUE_MS;
+    return change;
+}
+
+static uint64_t open_with_series(struct fixture *f, const char *channel_id)
+{
+    open_channel(f);
+    assert_int_equal(apply(f, scheduling(daily(channel_id))).outcome, COMMAND_REFUSED);
+    DONE(f, ((struct command){.kind = COMMAND_FINALIZE_14, .value = {"\16", 1}}));
+    return apply(f, scheduling(daily(channel_id))).sequence;
+}
+
+static struct command moving(uint64_t id, uint64_t now_ms, uint64_t next_ms)
+{
+    struct command command = sending(id, id, now_ms);
+    struct due_item items[DUE_ITEMS_MAX];
+    struct buf list = {0};
+    assert_int_equal(due_list_decode(command.value, items), 1);
+    items[0].next_ms = next_ms;
+    due_list_add(&list, &items[0]);
+    command.value = keep_encoded(&list);
+    return command;
+}
+
+/* Only its numbers and sizes are valid. */
+static struct scheduled find_stored(struct fixture *f, uint64_t id)
+{
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    struct scheduled stored;
+    account_subject_key(bytes_of_text("bot"), subject);
+    assert_int_equal(CHAT_FIND(f->chat, NULL, &stored, scheduled_record, subject, id), 0);
+    return stored;
+}
+
+static void test_a_series_moves_once_and_only_to_a_plausible_time(void **state)
+{
+    struct fixture f;
+    const uint64_t id = open_with_series(&f, "a");
+    NO_EFFECT_OF(&f, moving(id, DUE_MS, DUE_MS + SCHEDULED_LATE_MS_MAX), COMMAND_OK);
+    NO_EFFECT_OF(&f, moving(id, DUE_MS, UINT64_MAX), COMMAND_OK);
+    DONE(&f, moving(id, DUE_MS, NEXT_MS));
+    /* A former leader's command may come at once, or when the next one is due. */
+    NO_EFFECT_OF(&f, moving(id, DUE_MS, NEXT_MS), COMMAND_OK);
+    NO_EFFECT_OF(&f, moving(id, NEXT_MS, NEXT_MS), COMMAND_OK);
+    DONE(&f, moving(id, NEXT_MS + SCHEDULED_LATE_MS_MAX + 1, NEXT_MS + SCHEDULED_DAY_MS));
+    assert_int_equal(find_stored(&f, id).send_ms, NEXT_MS + SCHEDULED_DAY_MS);
+    assert_int_equal(find_channel(&f, "a").last_sequence, 1);
+    assert_int_equal(count_records(&f, "Lt"), 1);
+    fixture_close(&f);
+}
+
+static void test_a_late_reminder_moves_only_into_the_future_and_stops_without_a_zone(void **state)
+{
+    struct fixture f;
+    const uint64_t id = open_with_series(&f, "");
+    NO_EFFECT_OF(&f, moving(id, NEXT_MS, NEXT_MS), COMMAND_OK);
+    DONE(&f, moving(id, NEXT_MS, 0));
+    assert_int_equal(find_stored(&f, id).failure.size, sizeof("TIME_ZONE_UNKNOWN") - 1);
+    assert_int_equal(count_records(&f, "Lt"), 0);
+    fixture_close(&f);
+}
+
+static void test_editing_a_series_whose_next_time_is_skipped_keeps_its_time_of_day(void **state)
+{
+    enum { GAP_MS = 3600000 };
+    struct fixture f;
+    struct scheduled_change change = daily("a");
+    change.removed_id = open_with_series(&f, "a");
+    DONE(&f, moving(change.removed_id, DUE_MS, NEXT_MS + GAP_MS));
+    change.added.send_ms = NEXT_MS + GAP_MS;
+    change.added.time_of_day_ms = DUE_MS + GAP_MS;
+    assert_int_equal(find_stored(&f, apply(&f, scheduling(change)).sequence).time_of_day_ms, DUE_MS);
+    fixture_close(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -116,6 +201,9 @@ int main(void)
         cmocka_unit_test(test_a_refused_replacement_keeps_the_original),
         cmocka_unit_test(test_the_allowance_pays_for_the_inbox_items_in_advance),
         cmocka_unit_test(test_receipts_are_limited_and_those_of_listed_and_recent_ones_stay),
+        cmocka_unit_test(test_a_series_moves_once_and_only_to_a_plausible_time),
+        cmocka_unit_test(test_a_late_reminder_moves_only_into_the_future_and_stops_without_a_zone),
+        cmocka_unit_test(test_editing_a_series_whose_next_time_is_skipped_keeps_its_time_of_day),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
