@@ -80,10 +80,12 @@ static int run_search(struct cluster *cluster, const struct arguments *arguments
     }
     const bool has_file = (arguments->options & OPTION(HAS_FILE)) != 0;
     const bool has_link = (arguments->options & OPTION(HAS_LINK)) != 0;
-    const bool has_filter = has_file || has_link || field_of_text(arguments->author)[0] != '\0' ||
+    const bool in_thread = (arguments->options & OPTION(IN_THREAD)) != 0;
+    const bool has_filter = has_file || has_link || in_thread || field_of_text(arguments->with_user)[0] != '\0' || field_of_text(arguments->author)[0] != '\0' ||
                             field_of_text(arguments->file_type)[0] != '\0';
     if (arguments->operand_count == 0 && !has_filter) {
-        complain("search needs a word, -author, -has-file, -has-link or -file-type");
+        complain("search needs a word, -author, -has-file, -has-link or -file-type, or else -in-thread or "
+"-with-user");
         return EXIT_USAGE;
     }
     SCOPED(buf) query = {};
@@ -97,6 +99,8 @@ static int run_search(struct cluster *cluster, const struct arguments *arguments
     request.has_file = has_file;
     request.has_link = has_link;
     request.file_type = field_of_text(arguments->file_type);
+    request.in_thread = in_thread;
+    request.with_user_id = field_of_text(arguments->with_user);
     set_times(arguments, &request);
     request.page_token = field_of_text(arguments->page);
     SCOPED(pager) pager = {
@@ -119,17 +123,21 @@ const struct verb verb_search = {
     .name = "search",
     .synopsis = "[WORD...] [-without WORDS] [-match-forms] [-has-file] [-has-link] "
                 "[-file-type TYPE] [-channel C] [-author A] [-since T] [-before T] [-limit N|-all] "
-                "[-page P]",
+                "[-page P] [-in-thread] [-with-user USER]",
     .summary = "Finds messages, newest first",
     .help =
         "  WORD...     all must occur, in the text or in a file's name, in any case and with any\n"
         "              accents. 'word*' is a prefix, and '\"two words\"' a phrase.\n"
+        "              a OR b, in capitals, finds either.\n"
         "  -without WORDS\n"
         "              none of these words, prefixes or phrases may occur: -without 'draft old*'\n"
         "  -has-file   only messages with a file; without a word, all of them\n"
         "  -has-link   only messages with an http or https URL\n"
         "  -file-type TYPE\n"
         "              only messages with such a file: an extension, or image, video or audio\n"
+        "  -in-thread  only replies in threads, and the messages that have such replies\n"
+        "  -with-user USER\n"
+        "              only your direct channels with this person, and threads that they wrote in\n"
         "  -match-forms\n"
         "              a word without quotes also matches its inflections: invoice finds invoices\n"
         "  -channel C  only in this channel (default: all that you may read)\n"
@@ -151,7 +159,7 @@ const struct verb verb_search = {
     .operands_max = ARGUMENTS_OPERANDS_MAX,
     .options = OPTION(CHANNEL) | OPTION(AUTHOR) | OPTION(SINCE) | OPTION(BEFORE) | OPTION(LIMIT) |
                OPTION(ALL) | OPTION(PAGE) | OPTION(MATCH_FORMS) | OPTION(WITHOUT) |
-               OPTION(HAS_FILE) | OPTION(HAS_LINK) | OPTION(FILE_TYPE),
+               OPTION(HAS_FILE) | OPTION(HAS_LINK) | OPTION(FILE_TYPE) | OPTION(IN_THREAD) | OPTION(WITH_USER),
     .single_options = OPTION(AUTHOR),
     .exclusive = {OPTION(LIMIT) | OPTION(ALL)},
     .run = run_search,

@@ -13,8 +13,8 @@ static void on_hits(struct mcp_call *call)
     mcp_show_flag(call, call->result, "isPartial", page->is_partial);
     if (page->n_hits == 0 && !call->has_more && !mcp_has(call->arguments, "pageToken")) {
         mcp_show_string(call, call->result, "hint",
-                        "All words of the query must occur, and it has no operators: filters are "
-                        "arguments. Try fewer words, prefix* or matchForms");
+                        "All words of the query must occur, and filters are "
+                        "arguments. Try fewer words, a OR b, prefix* or matchForms");
     }
     mcp_end_with_names(call);
 }

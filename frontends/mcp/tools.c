@@ -69,8 +69,9 @@ const struct mcp_tool mcp_tools[] = {
         .name = "search_messages",
         .description = "Finds messages by their text and file names, newest first. All words of "
                        "the query must occur, \"a phrase\" in its order, and word* is a prefix. "
+                       "a OR b finds either. "
                        "Set matchForms unless you need the exact words. The query has no operators "
-                       "such as OR, -word or from:, so use excluded, authorId (see find_people), "
+                       "such as -word or from:, so use excluded, authorId (see find_people), "
                        "channelId, hasFile, fromTime and beforeTime.",
         .parameters = {OPTIONAL(MCP_QUERY), OPTIONAL(MCP_MATCH_FORMS), OPTIONAL(MCP_EXCLUDED),
                        OPTIONAL(MCP_CHANNEL_ID), OPTIONAL(MCP_AUTHOR_ID), OPTIONAL(MCP_HAS_FILE),

@@ -42,7 +42,7 @@ static int look_up(struct channel_views *views, const struct indexed_channel *ch
     }
     struct view *view = ARENA_NEW(&views->memory, struct view);
     *view = (struct view){views->readable, channel->ordinal, info.first_sequence,
-                          channel_key_of(&info)};
+                          channel_key_of(&info), info.is_member && info.is_direct};
     view->key.id = id;
     views->by_ordinal[channel->ordinal] = views->readable = view;
     views->readable_count++;

@@ -12,7 +12,13 @@ struct view {
     uint64_t ordinal;
     uint64_t first_sequence;
     struct channel_key key;
+    bool is_own_direct; /* the caller is one of its people */
 };
+
+static inline bool view_shows(const struct view *view, uint64_t sequence)
+{
+    return sequence >= view->first_sequence && (view->key.end == 0 || sequence < view->key.end);
+}
 
 struct channel_views {
     struct channels *channels;

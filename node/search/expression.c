@@ -16,6 +16,34 @@ static bool next_clause(struct bytes *rest, struct bytes *clause)
     return true;
 }
 
+/* (a and b) or (c and d) implies (a or c) and (b or d). The shorter side repeats its last clause,
+ * so the limit keeps a term from being looked up often. */
+void expression_join(struct buf *expression, size_t first, size_t second)
+{
+    enum { CLAUSES_MAX = 3 };
+    if (buf_failed(expression)) {
+        return;
+    }
+    SCOPED(buf) joined = {};
+    const bool has_both = first < second && second < expression->size;
+    struct bytes rest[2] = {};
+    struct bytes clauses[2] = {};
+    if (has_both) {
+        rest[0] = (struct bytes){expression->data + first, second - first};
+        rest[1] = (struct bytes){expression->data + second, expression->size - second};
+    }
+    for (size_t i = 0; i < CLAUSES_MAX && rest[0].size + rest[1].size > 0; i++) {
+        (void)expression_add_clause(&joined);
+        for (size_t side = 0; side < 2; side++) {
+            (void)next_clause(&rest[side], &clauses[side]);
+            buf_append(&joined, (const char *)clauses[side].data + 1, clauses[side].size - 1);
+        }
+    }
+    buf_cut(expression, first);
+    buf_append(expression, joined.data, joined.size);
+    expression->failed |= buf_failed(&joined);
+}
+
 static bool next_term(struct bytes *clause, struct bytes *term, bool *is_prefix)
 {
     if (!words_next(clause, term)) {
@@ -45,6 +73,9 @@ int expression_match(struct bytes expression, struct postings_cursor *cursor,
 {
     const size_t word_count = (segment.count + 63) / 64;
     memset(out->words, 0xff, word_count * sizeof(uint64_t));
+    if (segment.count % 64 != 0) {
+        out->words[word_count - 1] >>= 64 - segment.count % 64; /* there may be no clause */
+    }
     for (struct bytes clause; next_clause(&expression, &clause);) {
         memset(scratch->words, 0, word_count * sizeof(uint64_t));
         struct bytes term;

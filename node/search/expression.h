@@ -16,6 +16,10 @@ static inline struct buf *expression_add_clause(struct buf *expression)
     return expression;
 }
 
+/* The clauses from `first` to `second`, and those from there to the end, are alternatives. Replaces
+ * them with a few clauses that hold if either does, or with none if one of them is empty. */
+void expression_join(struct buf *expression, size_t first, size_t second);
+
 /* A bit for each document of a segment. */
 struct document_set {
     uint64_t words[SHARD_DOCUMENTS_MAX / 64];

@@ -11,9 +11,11 @@
 #include "search/filters.h"
 #include "search/patience.h"
 #include "search/query.h"
+#include "search/threads.h"
 #include "search/words.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define ROUND_GROWTH 4
 /* To name a channel in the expression costs about as much as to skip so many unreadable documents.
@@ -37,6 +39,7 @@ struct finding {
     struct query excluded; /* only checked against the text, so the budget limits its cost */
     struct search_result *result;
     struct channel_views views;
+    struct threads threads;
     struct buf expression; /* the channels and the filters first, since they rule out the most */
     size_t named_max;      /* at the next try; 0: the expression names channels */
     int read_error;        /* of the chat, during a scan */
@@ -53,6 +56,7 @@ struct finding {
     size_t reads;
     size_t read_bytes;
     size_t hit_bytes;
+    bool is_done;
 };
 
 static uint64_t now(void)
@@ -150,8 +154,7 @@ static int add_candidate(struct scan *scan, const struct document *document)
     }
     const struct search_place place = {document->timestamp_ms, view->key.number,
                                        document->sequence};
-    if (place.sequence >= view->first_sequence &&
-        (view->key.end == 0 || place.sequence < view->key.end) &&
+    if (view_shows(view, place.sequence) &&
         compare_places(&place, &finding->position) > 0) {
         finding->candidates[finding->count++] = (struct candidate){place, view};
     }
@@ -316,6 +319,9 @@ static int check(struct finding *finding, const struct candidate *candidate, str
         rc = query_check(&finding->query, out, &finding->read_bytes);
     }
     rc = rc == 0 ? query_check_absent(&finding->excluded, out, &finding->read_bytes) : rc;
+    if (rc == 0) {
+        rc = threads_check(&finding->threads, candidate->view, out->original, &finding->read_bytes);
+    }
     if (rc != 0) {
         content_finish(out);
     }
@@ -328,9 +334,11 @@ static int add_hit(struct finding *finding, const struct view *view, struct cont
     struct search_result *result = finding->result;
     finding->hit_bytes += message_page_bytes(content->original) + content_text(content).size +
                           content_editor_id(content).size + view->key.id.size;
+    result->total += finding->request->wants_count && result->total < SEARCH_COUNT_MAX;
     result->has_more = result->count == finding->request->limit ||
                        (result->count > 0 && finding->hit_bytes > PAGE_BYTES_MAX);
     if (result->has_more) {
+        finding->is_done = !finding->request->wants_count || result->total == SEARCH_COUNT_MAX;
         content_finish(content);
         return 0;
     }
@@ -342,11 +350,12 @@ static int add_hit(struct finding *finding, const struct view *view, struct cont
 static int check_round(struct finding *finding)
 {
     struct search_result *result = finding->result;
-    for (size_t i = 0; i < finding->count; i++) {
+    for (size_t i = 0; i < finding->count && !finding->is_done; i++) {
         const struct candidate *candidate = &finding->candidates[i];
         if (finding->reads == SEARCH_READS_MAX || finding->read_bytes >= SEARCH_READ_BYTES_MAX) {
-            result->has_more = true;
-            result->is_partial = result->count < finding->request->limit;
+            result->has_more = finding->is_done = true;
+            result->is_partial =
+                result->count < finding->request->limit || finding->request->wants_count;
             break;
         }
         if (yield_if_due(finding, now()) != 0) {
@@ -358,19 +367,21 @@ static int check_round(struct finding *finding)
         if (rc != 0 && rc != ERR_NOT_FOUND) {
             return rc;
         }
-        if (result->has_more) {
-            break;
-        }
         finding->position = candidate->place;
+        if (!result->has_more) {
+            result->end = candidate->place;
+        }
     }
-    result->end = finding->position;
     return 0;
 }
 
 /* Errors: also ERR_CLOSED (the index is being replaced). */
 static int run_rounds(struct finding *finding)
 {
-    size_t wanted = finding->request->limit + finding->request->limit / 4 + 1;
+    const struct search_request *request = finding->request;
+    const size_t needed = MAX(request->limit, request->wants_count ? SEARCH_COUNT_MAX : 0);
+    size_t wanted = needed + needed / 4 + 1;
+    finding->result->end = finding->position;
     for (bool is_first = true;; is_first = false) {
         size_t reads_left = SEARCH_READS_MAX - finding->reads;
         finding->wanted = wanted <= reads_left ? wanted : reads_left + 1;
@@ -382,10 +393,10 @@ static int run_rounds(struct finding *finding)
             return rc;
         }
         rc = check_round(finding);
-        if (rc != 0 || finding->result->has_more || finding->count < finding->wanted) {
+        if (rc != 0 || finding->is_done || finding->count < finding->wanted) {
             return rc;
         }
-        const bool is_half_full = 2 * finding->result->count >= finding->request->limit;
+        const bool is_half_full = 2 * MAX(finding->result->count, finding->result->total) >= needed;
         wanted *= is_first && is_half_full ? 1 : ROUND_GROWTH;
     }
 }
@@ -426,7 +437,7 @@ static int prepare(struct finding *finding)
     struct channels *channels = &finding->search->channels;
     struct buf *expression = &finding->expression;
     const bool has_filter = request->author_id.size > 0 || request->has_file || request->has_link ||
-                            request->file_type.size > 0;
+                            request->file_type.size > 0 || request->in_thread || request->with_user_id.size > 0;
     const bool wants_all = request->query.size == 0 && has_filter;
     const struct bytes languages =
         request->matches_forms ? buf_bytes(&finding->search->languages) : (struct bytes){0};
@@ -474,6 +485,7 @@ static int find_once(struct search *search, const struct search_request *request
         .generation = generation,
         .request = request,
         .result = out,
+        .threads = {.chat = search->options.chat, .request = request},
         .position = request->after != NULL ? *request->after
                                            : (struct search_place){INT64_MAX, UINT64_MAX, 0},
     };

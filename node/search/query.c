@@ -17,6 +17,7 @@
 #define KEY_BYTES_MAX (WORDS_TERM_BYTES_MAX + 3)
 /* So many scans of a text cost about as much as reading and folding it. */
 #define SCANS_PER_READ 16
+#define ALTERNATIVE '\n'
 
 static void add_term(struct query *query, struct bytes term, bool is_prefix)
 {
@@ -176,8 +177,48 @@ static void simplify(struct bytes text, struct buf *out)
     }
 }
 
+struct parser {
+    struct query *query;
+    bool follows_or;
+    size_t first_clause; /* in the expression, of the last part and those that it is joined to */
+};
+
+static bool is_or(struct bytes term)
+{
+    return bytes_equal(term, bytes_of_text(" OR")) || bytes_equal(term, bytes_of_text("OR"));
+}
+
+/* As add_part(), or notes an OR. A part without words is nobody's neighbour. */
+static int take_part(struct parser *parser, struct bytes text, bool is_quoted, bool has_star)
+{
+    struct query *query = parser->query;
+    if (!is_quoted && !has_star && is_or(text) && query->patterns.size > 0) {
+        parser->follows_or = true;
+        return 0;
+    }
+    const size_t begin = query->patterns.size;
+    const size_t clause = query->expression.size;
+    if (parser->follows_or) {
+        buf_append_byte(&query->patterns, ALTERNATIVE);
+    }
+    const int rc = add_part(query, text, is_quoted, has_star);
+    if (rc != 0 || buf_failed(&query->patterns)) {
+        return ERR_NOMEM;
+    }
+    if (query->patterns.size == begin + parser->follows_or) {
+        buf_cut(&query->patterns, begin);
+    } else if (parser->follows_or) {
+        expression_join(&query->expression, parser->first_clause, clause);
+        parser->follows_or = false;
+    } else {
+        parser->first_clause = clause;
+    }
+    return 0;
+}
+
 static int add_parts(struct query *query, struct bytes text)
 {
+    struct parser parser = {.query = query};
     const char *data = text.data;
     int rc = 0;
     for (size_t at = 0; at < text.size && rc == 0;) {
@@ -188,7 +229,7 @@ static int add_parts(struct query *query, struct bytes text)
                 end--;
             }
             const bool has_star = data[end - 1] == '*';
-            rc = add_part(query, (struct bytes){data + at + 1, end - at - 1 - has_star}, true,
+            rc = take_part(&parser, (struct bytes){data + at + 1, end - at - 1 - has_star}, true,
                           has_star);
             at = (size_t)(close - data) + 1;
             continue;
@@ -197,11 +238,11 @@ static int add_parts(struct query *query, struct bytes text)
         while (end < text.size && data[end] != '"' && data[end] != '*' && data[end] != ' ') {
             end++;
         }
-        rc = add_part(query, (struct bytes){data + at, end - at}, false,
+        rc = take_part(&parser, (struct bytes){data + at, end - at}, false,
                       end < text.size && data[end] == '*');
         at = end;
     }
-    return rc;
+    return rc == 0 && parser.follows_or ? add_part(query, bytes_of_text("OR"), false, false) : rc;
 }
 
 int query_parse(struct query *query, struct bytes text, struct bytes languages)
@@ -269,13 +310,21 @@ static int find_pattern(struct checking *checking, const char *pattern)
     return is_found ? 0 : ERR_NOT_FOUND;
 }
 
-/* Errors: ERR_NOT_FOUND (one of its patterns does not occur), ERR_NOMEM. */
-static int find_next_part(struct checking *checking)
+static bool is_at_alternative(const struct checking *checking)
+{
+    const struct buf *patterns = &checking->query->patterns;
+    return checking->at < patterns->size && patterns->data[checking->at] == ALTERNATIVE;
+}
+
+/* Only steps over it if `is_skipped`.
+ * Errors: ERR_NOT_FOUND (one of its patterns does not occur), ERR_NOMEM. */
+static int find_next_part(struct checking *checking, bool is_skipped)
 {
     const char *patterns = (const char *)checking->query->patterns.data;
     int rc = 0;
+    checking->at += is_at_alternative(checking);
     while (patterns[checking->at] != '\0') {
-        rc = rc == 0 ? find_pattern(checking, patterns + checking->at) : rc;
+        rc = rc == 0 && !is_skipped ? find_pattern(checking, patterns + checking->at) : rc;
         checking->at += strlen(patterns + checking->at) + 1;
     }
     checking->at++;
@@ -296,7 +345,11 @@ int query_check(struct query *query, const struct content *content, size_t *cost
     struct checking checking = begin_checking(query, content);
     int rc = buf_failed(&query->folded) ? ERR_NOMEM : 0;
     while (rc == 0 && checking.at < query->patterns.size) {
-        rc = find_next_part(&checking);
+        rc = find_next_part(&checking, false);
+        while (rc != ERR_NOMEM && is_at_alternative(&checking)) {
+            checking.cost_bytes += rc != 0 ? query->folded.size / SCANS_PER_READ : 0;
+            rc = find_next_part(&checking, rc == 0);
+        }
     }
     *cost_bytes += checking.cost_bytes;
     return rc;
@@ -310,7 +363,7 @@ int query_check_absent(struct query *query, const struct content *content, size_
     struct checking checking = begin_checking(query, content);
     int rc = buf_failed(&query->folded) ? ERR_NOMEM : ERR_NOT_FOUND;
     while (rc == ERR_NOT_FOUND && checking.at < query->patterns.size) {
-        rc = find_next_part(&checking);
+        rc = find_next_part(&checking, false);
         checking.cost_bytes += query->folded.size / SCANS_PER_READ;
     }
     *cost_bytes += checking.cost_bytes;

@@ -1,5 +1,6 @@
 /* A parsed query: patterns that must all occur in a message's folded text (words.h). Parsing cannot
- * fail for its syntax: what is not a pair of quotes or a `*` after a word separates words. */
+ * fail for its syntax: what is not a pair of quotes or a `*` after a word separates words. An `OR`
+ * between two terms or phrases makes them alternatives; anywhere else it is a word. */
 #ifndef RAFTOGRAM_SEARCH_QUERY_H
 #define RAFTOGRAM_SEARCH_QUERY_H
 
@@ -11,8 +12,8 @@
 #define QUERY_PREFIXES_MAX 3
 
 struct query {
-    /* Each ends with a NUL, and those of one term or phrase with another. Empty: it has no words.
-     */
+    /* Each ends with a NUL, and those of one term or phrase with another. An alternative to the one
+     * before begins with a line feed. Empty: it has no words. */
     struct buf patterns;
     struct buf expression; /* expression.h: selects at least the messages that match */
     unsigned term_count;

@@ -16,6 +16,7 @@
 #define SEARCH_QUERY_BYTES_MAX 1024
 #define SEARCH_FILE_TYPE_BYTES_MAX 32
 #define SEARCH_FORMS_BYTES_MAX 4096 /* of a result's `forms`, plus one word */
+#define SEARCH_COUNT_MAX 501
 /* The budget of one search: messages, and their bytes, that are read from the chat. */
 #define SEARCH_READS_MAX 20000
 #define SEARCH_READ_BYTES_MAX (32u << 20)
@@ -73,6 +74,9 @@ struct search_request {
     bool matches_forms;
     bool has_file;
     bool has_link;
+    bool in_thread; /* this and with_user_id: see threads.h */
+    bool wants_count;
+    struct bytes with_user_id; /* empty: anybody */
     struct bytes file_type;  /* see filters.h; empty: any, or none */
     struct bytes channel_id; /* as it is stored; empty: all channels */
     struct bytes author_id;  /* empty: anybody */
@@ -102,6 +106,7 @@ struct search_hit {
 struct search_result {
     struct search_hit *hits; /* at most `limit` and about PAGE_BYTES_MAX */
     size_t count;
+    size_t total; /* with wants_count: also those of later pages, up to SEARCH_COUNT_MAX */
     bool has_more;
     struct search_place end; /* with has_more: the next request's `after` */
     bool is_partial;         /* the index is behind, or the budget has ended */

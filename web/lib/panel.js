@@ -34,7 +34,9 @@ export const threadCovers = () =>
 
 function arrange() {
   const shown = inView();
-  const isCovered = isPhone.matches ? shown.length > 0 : shown.length > 1 && threadCovers();
+  const wide = shown.find(({ isWide }) => isWide);
+  const isCovered = isPhone.matches ? shown.length > 0 : Boolean(wide) || (shown.length > 1 && threadCovers());
+  for (const panel of opened) panel.element.inert = Boolean(wide) && panel !== wide;
   part('app').classList.toggle('has-panel', shown.length > 0);
   part('app').classList.toggle('is-covered', isCovered);
   part('conversation').inert = isCovered;
@@ -50,6 +52,7 @@ export class Panel {
   /** Closes it through its owner. */
   dismiss;
   #onReturn;
+  #onWidth;
   /** @type {Element | null} */
   #opener = null;
 
@@ -64,11 +67,13 @@ export class Panel {
    * @param {Node[]} options.content
    * @param {() => void} [options.onDismiss] the user closes it, or opens another. It must call close().
    * @param {() => void} [options.onReturn] it had stepped aside
+   * @param {(isWide: boolean) => void} [options.onWidth]
    */
-  constructor({ name, id = `${name}-panel`, kind, title, subtitle, actions = [], content, onDismiss, onReturn }) {
+  constructor({ name, id = `${name}-panel`, kind, title, subtitle, actions = [], content, onDismiss, onReturn, onWidth }) {
     this.kind = kind;
     this.dismiss = onDismiss ?? (() => this.close());
     this.#onReturn = onReturn;
+    this.#onWidth = onWidth;
     const close = make(
       'button',
       {
@@ -105,6 +110,17 @@ export class Panel {
     return isPhone.matches && this.element.classList.contains('is-aside');
   }
 
+  get isWide() {
+    return !isPhone.matches && this.element.classList.contains('is-wide');
+  }
+
+  /** @param {boolean} isWide It then covers the conversation, until the user goes to one. */
+  setWide(isWide) {
+    this.element.classList.toggle('is-wide', isWide);
+    this.#onWidth?.(isWide);
+    arrange();
+  }
+
   /** The owner then moves the focus into it. */
   open() {
     const isThread = this.kind === 'thread';
@@ -127,7 +143,7 @@ export class Panel {
     const hadFocus = this.element.contains(document.activeElement) || document.activeElement === document.body;
     this.element.hidden = true;
     opened = opened.filter((other) => other !== this);
-    arrange();
+    this.setWide(false);
     if (!hadFocus || this.kind === 'thread') return;
     const heirs = /** @type {(HTMLElement | null)[]} */ ([
       this.#opener,
@@ -154,6 +170,7 @@ export class Panel {
   #clicked(event) {
     const hit = event.target instanceof Element ? event.target.closest('a.hit') : null;
     if (!(hit instanceof HTMLAnchorElement) || event.ctrlKey || event.metaKey || event.shiftKey) return;
+    this.setWide(false);
     this.element.querySelector('.hit[aria-current]')?.removeAttribute('aria-current');
     hit.setAttribute('aria-current', 'true');
     if (hit.hash !== window.location.hash) return;
@@ -171,6 +188,7 @@ export class Panel {
     if (place() === seenPlace) return;
     seenPlace = place();
     const panel = opened.find(({ kind }) => kind !== 'thread');
+    if (panel?.isWide) panel.setWide(false);
     if (!panel || !isPhone.matches) return;
     const isHere = window.history.state?.panel === panel.element.id;
     if (!isHere && window.location.hash !== '') {

@@ -1,4 +1,4 @@
-// Finds the person of from: and the channel of in:.
+// Finds the person of from: and with:, and the channel of in:.
 import { promptly } from '../lib/connection.js';
 import { candidatesFor } from '../people/candidates.js';
 import { QueryError, simplified } from './search_query.js';
@@ -7,7 +7,7 @@ import { commaList, t } from '../languages/translate.js';
 /** @typedef {import('./search_controls.js').Parts} Parts */
 
 // The filter, and up to ten words that may be a name.
-const UNQUOTED_NAME = /(?=from)(?<=^(?:[^"]*"[^"]*")*(?:[^"]* )?)(from[:：] *)([^ ":：]+(?: +[^ ":：]+){1,9})(?= |$)/iu;
+const UNQUOTED_NAME = /(?=from|with)(?<=^(?:[^"]*"[^"]*")*(?:[^"]* )?)(from[:：] *|with[:：])([^ ":：]+(?: +[^ ":：]+){1,9})(?= |$)/giu;
 const CANDIDATES_MAX = 100;
 
 /** @type {(a: string, b: string) => boolean} */
@@ -21,9 +21,13 @@ async function mayHaveWritten(client, authorId) {
 
 /** @param {string} typed Puts the quotes around `from:Ann Archer`, for the most words that are somebody's name. */
 export async function withWholeName(typed) {
-  const query = simplified(typed);
-  const found = UNQUOTED_NAME.exec(query);
-  if (!found) return query;
+  let query = simplified(typed);
+  for (const found of [...query.matchAll(UNQUOTED_NAME)].slice(0, 2).reverse()) query = await quoteName(query, found);
+  return query;
+}
+
+/** @type {(query: string, found: RegExpExecArray) => Promise<string>} */
+async function quoteName(query, found) {
   const [whole, filter, following] = found;
   const words = following.replace(/^[@＠]/, '').split(/ +/);
   const users = await candidatesFor(words.slice(0, 2).join(' '), CANDIDATES_MAX);

@@ -51,13 +51,15 @@ function wordsOf(text) {
 }
 
 /**
- * The parts of a query that must all occur.
+ * The words and phrases of a query, without an OR that joins two of them.
  * @param {string} query
  * @returns {Phrase[]}
  */
 export function phrasesOf(query) {
   const parts = query.split('"');
-  return parts.flatMap((part, index) => {
+  /** @type {Set<Phrase>} */
+  const ors = new Set();
+  const all = parts.flatMap((part, index) => {
     const isQuoted = index % 2 === 1 && index < parts.length - 1;
     /** @type {Phrase[]} */
     const phrases = [];
@@ -67,9 +69,12 @@ export function phrasesOf(query) {
       if (!isJoined) phrases.push({ words: [], isPrefix: false });
       phrases[phrases.length - 1].words.push(signed ?? text);
       phrases[phrases.length - 1].isPrefix = part[end] === '*';
+      const isOr = !isQuoted && /^\s?OR\s?$/.test(part.slice(Math.max(0, start - 1), end + 1));
+      if (isOr) ors.add(phrases[phrases.length - 1]);
     });
     return phrases;
   });
+  return all.filter((phrase, i) => !ors.has(phrase) || i === 0 || i === all.length - 1);
 }
 
 /**

@@ -11,11 +11,13 @@ import { matchesIn, phrasesOf } from './search_marks.js';
 /**
  * @typedef {object} Page
  * @property {SearchHit[]} hits newest first
+ * @property {number} [count] of all hits, if one search alone tells it
  * @property {boolean} isPartial
  * @property {string} matchedForms the words to mark, beside those of the query
  * @property {{cursors: Cursor[], held: SearchHit[], forms: string[]}} [next] absent after the last page
  */
 
+export const HITS_MAX = 500;
 const WORDS_MAX = 4; // of a query that are looked up
 const ACCOUNTS_MAX = 50; // for each of them
 const PEOPLE_MAX = 3;
@@ -53,7 +55,7 @@ export async function mentionQueries(query) {
 
 /**
  * Returns the next page. A hit is held back while another of the searches may still have a newer one.
- * @param {(params: {query?: string, pageToken: string}) => Promise<import('../raftogram.js').SearchPage>} search
+ * @param {(params: {query?: string, pageToken: string, withCount?: boolean}) => Promise<import('../raftogram.js').SearchPage>} search
  * @param {Promise<MentionQuery[]>} mentions
  * @param {Page['next']} [next]
  * @returns {Promise<Page>}
@@ -61,11 +63,12 @@ export async function mentionQueries(query) {
 export async function searchAll(search, mentions, next) {
   /** @param {Cursor} cursor */
   async function advance({ mention, pageToken, reachedMs }) {
-    const found = await search(mention ? { query: mention.query, pageToken } : { pageToken });
+    const found = await search(mention ? { query: mention.query, pageToken, withCount: false } : { pageToken });
     const isMeant = (/** @type {SearchHit} */ { message }) =>
       !mention || message.mentioned?.userIds.includes(mention.userId);
     return {
       hits: found.hits.filter(isMeant),
+      count: found.count,
       isPartial: found.isPartial,
       forms: [found.matchedForms ?? '', mention?.userId ?? ''],
       cursor: { mention, pageToken: found.nextPageToken, reachedMs: Math.min(reachedMs, ...found.hits.map(timeOf)) },
@@ -88,7 +91,10 @@ export async function searchAll(search, mentions, next) {
   );
   const forms = [...new Set([...known, ...pages.flatMap((page) => page.forms)])];
   const isHeld = (/** @type {SearchHit} */ hit) => timeOf(hit) < frontOf(cursors);
+  const [{ count = undefined } = {}, ...others] = pages;
+  const isAlone = others.every((page) => page.hits.length === 0 && !page.cursor.pageToken);
   return {
+    count: isAlone || (count ?? 0) > HITS_MAX ? count : undefined,
     hits: hits.filter((hit) => !isHeld(hit)),
     isPartial: pages.some(({ isPartial }) => isPartial),
     matchedForms: forms.join(' '),

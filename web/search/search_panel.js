@@ -19,11 +19,15 @@ const TIPS = [
   [`"${EXAMPLE}"`, t('exactly this')],
   [`${t('deploy|the start of a word to search for')}*`, t('words that begin so')],
   [`${t('plan|a word to search for')} -${t('draft|a word to leave out of a search')}`, t('without this word')],
+  [`${t('plan|a word to search for')} OR ${t('draft|a word to leave out of a search')}`, t('either word')],
   ['has:file', t('with a file or picture')],
   ['type:pdf', t('with such a file, or {filter}', { filter: 'type:image' })],
   ['has:link', t('with a link')],
   ['from:ann', t('by a person, or {filter}', { filter: 'from:me' })],
   ['in:general', t('in a channel, or {filter}', { filter: 'in:@ann' })],
+  ['with:ann', t('in direct messages and threads with a person')],
+  ['is:thread', t('in a thread|a search filter')],
+  ['during:2026-03', t('in a month, or {filter}', { filter: 'during:2026' })],
   ['on:2025-12-31', t('also {before} and {after}|search filters', { before: 'before:', after: 'after:' })],
 ];
 
@@ -61,11 +65,12 @@ export class SearchPanel {
     'aria-controls': 'search-filters',
     'aria-expanded': 'false',
   });
+  #widen = make('button', { type: 'button', class: 'text-button', id: 'search-widen' }, t('Expand|a panel'));
   #status = make('p', { class: 'panel-status', id: 'search-status', role: 'status' });
   #body = make(
     'div',
     { class: 'panel-body', tabindex: '-1' },
-    make('div', { class: 'search-bar' }, this.#status, this.#fold),
+    make('div', { class: 'search-bar' }, this.#status, this.#widen, this.#fold),
     this.#form,
   );
   #panel;
@@ -95,7 +100,9 @@ export class SearchPanel {
       actions: [change],
       content: [this.#body],
       onReturn: () => this.#results?.recheckNow(),
+      onWidth: (isWide) => setText(this.#widen, isWide ? t('Shrink|a panel') : t('Expand|a panel')),
     });
+    this.#widen.addEventListener('click', () => this.#panel.setWide(!this.#panel.isWide));
     change.addEventListener('click', () => parts.ask(this.words));
     this.#fold.addEventListener('click', () => this.#showFilters(this.#form.hidden));
     this.#form.addEventListener('change', () => this.#search());
@@ -162,7 +169,7 @@ export class SearchPanel {
 
   async #params() {
     const typed = parseQuery(await withWholeName(wellFormed(this.words)));
-    const wantsAll = typed.query === '' && (typed.from || typed.has || typed.link || typed.type);
+    const wantsAll = typed.query === '' && (typed.from || typed.has || typed.link || typed.type || typed.is || typed.with);
     if (!wantsAll && phrasesOf(typed.query).length === 0) throw new QueryError(t('Add a word to search for.'));
     const hasLongWords = [typed.query, typed.excluded].some((words) => byteLength(words) > QUERY_BYTES_MAX);
     if (hasLongWords || byteLength(typed.type) > TYPE_BYTES_MAX) {
@@ -174,6 +181,8 @@ export class SearchPanel {
       hasFile: typed.has !== undefined,
       hasLink: typed.link !== undefined,
       fileType: typed.type ?? '',
+      inThread: typed.is !== undefined,
+      withUserId: typed.with ? await authorIdOf(typed.with, this.#parts) : '',
       matchForms: true,
       ...timeBounds({ ...typed, since: this.#since.value, until: this.#until.value }),
       channelId: typed.in ? await channelIdOf(typed.in, this.#parts) : this.#scope.value,

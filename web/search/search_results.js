@@ -5,16 +5,15 @@ import { explain } from '../lib/format.js';
 import { catalog } from '../markup/emoji.js';
 import { hitElement } from './search_hit.js';
 import { phrasesOf } from './search_marks.js';
-import { mentionQueries, searchAll } from './search_mentions.js';
+import { HITS_MAX, mentionQueries, searchAll } from './search_mentions.js';
 import { revealMatch } from './search_reveal.js';
 import { promptly, whenConnected } from '../lib/connection.js';
-import { sentences, t, tn } from '../languages/translate.js';
+import { numberText, sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').SearchHit} SearchHit */
 /** @typedef {import('./search_mentions.js').Page} SearchPage */
 
 const PAGE = 20;
-const HITS_MAX = 500;
 const EMPTY_PAGES_MAX = 5; // in a row, before the user has to ask for more
 const RECHECK_PAUSE_MS = 2000;
 const EMOJI_CODE = /:[a-z_+][\w+-]*:/;
@@ -44,6 +43,7 @@ export class SearchResults {
   #mentions;
   /** @type {SearchPage['next']} */
   #next;
+  #total = 0; // 0: unknown
   #isPartial = false;
   #isLoading = false;
   #checked = ''; // the state of the hits' channels when they were last known to be right
@@ -141,7 +141,7 @@ export class SearchResults {
     );
     try {
       for (let pages = 1; pages <= EMPTY_PAGES_MAX; pages += 1) {
-        const found = await whenConnected(this.#status, () => this.#search({ limit: PAGE }, this.#next));
+        const found = await whenConnected(this.#status, () => this.#search({ limit: PAGE, withCount: !this.#next }, this.#next));
         // Another of the searches may have many more pages without a hit.
         if (pages === EMPTY_PAGES_MAX) found.hits.push(...(found.next?.held.splice(0) ?? []));
         await this.#channels.learn(found.hits.map(({ channelId }) => channelId));
@@ -168,6 +168,7 @@ export class SearchResults {
   #append(found) {
     const phrases = this.#phrasesIn(found);
     this.#next = found.next;
+    if (found.count && !found.isPartial) this.#total = found.count;
     this.#isPartial ||= found.isPartial;
     for (const hit of found.hits) {
       if (this.#rows.has(keyOf(hit))) continue; // as words, and as a mention
@@ -179,19 +180,22 @@ export class SearchResults {
     }
   }
 
+  get #countText() {
+    const count = this.#rows.size;
+    const hasMore = this.#next !== undefined;
+    if (count === 0) return hasMore || this.#isPartial ? t('No messages found so far.') : t('No messages found.');
+    if (hasMore && this.#total > HITS_MAX) return t('{count}+ messages.', { count: numberText(HITS_MAX) });
+    if (hasMore && this.#total <= count) return tn('The newest {count} message.', 'The newest {count} messages.', count);
+    return tn('{count} message.', '{count} messages.', hasMore ? this.#total : count);
+  }
+
   #describe() {
     const count = this.#rows.size;
     const hasMore = this.#next !== undefined;
     setText(
       this.#status,
       sentences(
-        count === 0
-          ? hasMore || this.#isPartial
-            ? t('No messages found so far.')
-            : t('No messages found.')
-          : hasMore
-            ? tn('The newest {count} message.', 'The newest {count} messages.', count)
-            : tn('{count} message.', '{count} messages.', count),
+        this.#countText,
         this.#isPartial ? t('Some may be missing: the server is still indexing, or the search took too long.') : '',
         hasMore && count >= HITS_MAX ? t('To see older ones, add a word or a date.') : '',
       ),
@@ -245,6 +249,7 @@ export class SearchResults {
       this.#rows.delete(key);
     }
     if (gone.some(([, { element }]) => element.querySelector('image-box'))) forgetHiddenFiles();
+    if (this.#total <= HITS_MAX) this.#total -= gone.length;
     if (gone.length > 0) this.#describe();
   }
 }

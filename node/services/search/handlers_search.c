@@ -60,8 +60,9 @@ static const char *find_invalid_field(const Raftogram__V1__SearchMessagesRequest
 {
     struct search_place place;
     if (request->query[0] == '\0' && request->author_id[0] == '\0' && !request->has_file &&
-        !is_filtered(request)) {
-        return "query is required, unless author_id, has_file, has_link or file_type is given";
+        !is_filtered(request) && !request->in_thread && request->with_user_id[0] == '\0') {
+        return "query is required, unless author_id, has_file, has_link, file_type, in_thread or "
+               "with_user_id is given";
     }
     if (strlen(request->file_type) > SEARCH_FILE_TYPE_BYTES_MAX) {
         return "file_type is too long: at most 32 bytes are allowed";
@@ -74,6 +75,9 @@ static const char *find_invalid_field(const Raftogram__V1__SearchMessagesRequest
     }
     if (strlen(request->author_id) > COMMAND_ID_BYTES_MAX) {
         return "author_id is too long: at most 256 bytes are allowed";
+    }
+    if (strlen(request->with_user_id) > COMMAND_ID_BYTES_MAX) {
+        return "with_user_id is too long: at most 256 bytes are allowed";
     }
     if (request->page_token[0] != '\0' && !decode_token(request->page_token, &place)) {
         return "page_token is not the next_page_token of a search";
@@ -156,6 +160,7 @@ static void fill_hit(struct arena *arena, const struct search_hit *hit,
         out->message->payload.len = 0;
         extras_rows_take_edit(out->message, latest);
     }
+    extras_rows_omit_images(out->message);
     out->channel_id = copy_text(arena, conversation_plain_id(bytes_of_text(hit->channel_id)));
     out->text = copy_text(arena, content_text(&hit->content));
     const struct bytes editor_id = content_editor_id(&hit->content);
@@ -167,6 +172,7 @@ static void fill_hit(struct arena *arena, const struct search_hit *hit,
 
 static void respond(struct work *work, const struct search_result *result)
 {
+    const Raftogram__V1__SearchMessagesRequest *request = (const void *)work->call->request;
     Raftogram__V1__SearchMessagesResponse response = RAFTOGRAM__V1__SEARCH_MESSAGES_RESPONSE__INIT;
     struct arena *arena = &work->arena;
     SCOPED(hit_rows) rows = {};
@@ -188,7 +194,11 @@ static void respond(struct work *work, const struct search_result *result)
         response.matched_forms = arena_printf(arena, "%.*s", (int)result->forms.size - 2,
                                               (const char *)result->forms.data + 1);
     }
-    if (is_filtered((const void *)work->call->request)) {
+    if (request->with_count) {
+        response.total_case = RAFTOGRAM__V1__SEARCH_MESSAGES_RESPONSE__TOTAL_COUNT;
+        response.count = (uint32_t)result->total;
+    }
+    if (is_filtered(request)) {
         response.filter_case = RAFTOGRAM__V1__SEARCH_MESSAGES_RESPONSE__FILTER_IS_FILTERED;
         response.is_filtered = true;
     }
@@ -269,6 +279,9 @@ static int find(const struct search_job *job, struct bytes stored_id, struct sea
         .matches_forms = request->match_forms,
         .has_file = request->has_file,
         .has_link = request->has_link,
+        .in_thread = request->in_thread,
+        .wants_count = request->with_count,
+        .with_user_id = bytes_of_text(request->with_user_id),
         .file_type = file_type_of(request->file_type),
         .channel_id = stored_id,
         .author_id = bytes_of_text(request->author_id),

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { findings } from '../lib/axe.mjs';
 import { LAPTOP } from '../lib/demo.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
+import { checkScreen } from '../lib/screens.mjs';
 import { searchMessages } from '../lib/sidebar.mjs';
 
 const scene = office();
@@ -89,4 +90,33 @@ test('a hit is shown although the search for mentions has many pages without one
   assert.deepEqual(await texts(page), ['ask Roberto']);
   await press(page, 'Show more', '#search-panel');
   await see(page, '#search-hits .hit-text', '@Roberto');
+});
+
+test('OR, is:thread, with: and during: narrow a search, which counts and can fill the window', async () => {
+  const send = (client, text, more) => client.send({ channelId: 'general', text, ...more });
+  await send(scene.ann, 'kiwi or nothing');
+  const { sequence } = await send(scene.ann, 'kiwi thread');
+  await send(scene.bob, 'lime reply', { targetSequence: sequence, inThread: true });
+  const messages = Array.from({ length: 501 }, (_, i) => ({ channelId: 'general', text: i < 30 ? 'fig plum' : 'fig' }));
+  await scene.ann.call('SendMessages', { messages }, RETRY);
+  const page = await scene.open(scene.ann, '#general', { viewport: LAPTOP });
+  await search(page, 'kiwi OR lime', '3 messages.');
+  assert.deepEqual(await page.locator('#search-hits mark').allTextContents(), ['lime', 'kiwi', 'kiwi']);
+  await search(page, 'kiwi OR from:bob', 'OR joins words and phrases');
+  await search(page, 'kiwi is:thread', '1 message.');
+  await search(page, 'is:saved', 'Search knows is:thread');
+  await search(page, 'kiwi OR lime with:@bob', '2 messages.');
+  await search(page, 'kiwi during:2026-13', 'is not a year, month or day');
+  await search(page, 'kiwi during:2020-03', 'No messages found.');
+  await search(page, `fig during:${new Date().getFullYear()}`, '500+ messages.');
+  await search(page, 'plum', '30 messages.');
+  assert.equal((await texts(page)).length, 20);
+
+  const isCovered = () => page.locator('#conversation').evaluate(({ inert }) => inert);
+  await press(page, 'Expand', '#search-panel');
+  assert.ok((await page.locator('#search-panel').boundingBox()).width > LAPTOP.width * 0.7 && (await isCovered()));
+  await checkScreen(page, 'search-wide', '#search-panel');
+  await page.click('#search-hits .hit');
+  await see(page, '#search-widen', 'Expand');
+  assert.equal(await isCovered(), false);
 });

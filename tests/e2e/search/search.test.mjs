@@ -119,7 +119,7 @@ test('has:link and type: narrow a search', async () => {
 });
 
 test('more hits come on request, and a partial result says so', async () => {
-  assert.equal((await search('depl*', 'The newest 20 messages.')).length, 20);
+  assert.equal((await search('depl*', /^\d+ messages\.$/)).length, 20);
   await page.evaluate(async () => {
     const { client } = await window.importApp();
     client.call = async (method, ...rest) => ({
