@@ -70,6 +70,20 @@ export interface StoredMessage {
   isStreamEnd?: boolean;
   /** The application's own data. That of the latest edit that has any counts. */
   metadata?: Record<string, string>;
+  /** Those of the latest edit count. Absent if there are none. */
+  linkPreviews?: LinkPreview[];
+}
+
+/** The card of a URL in a message's text. Its sender provides it, so show the URL's host with it. */
+export interface LinkPreview {
+  url: string;
+  title: string;
+  description: string;
+  siteName: string;
+  /** A PNG, JPEG or WebP file in Base64, or empty. */
+  image: string;
+  /** The image has been left out. In an EDIT, it keeps the message's current card of this `url`. */
+  hasImage?: boolean;
 }
 
 export interface Button {
@@ -104,6 +118,8 @@ export interface StoredFile {
   size: string;
   /** In hex. */
   sha256: string;
+  /** Of a recording, as its uploader gave it. */
+  durationMs?: number;
 }
 
 export interface NewFile {
@@ -115,6 +131,8 @@ export interface NewFile {
   name?: string;
   /** Default: the type of a Blob, or application/octet-stream. */
   contentType?: string;
+  /** Of a recording, such as a voice message. */
+  durationMs?: number;
 }
 
 export interface TransferOptions {
@@ -138,7 +156,7 @@ export interface DownloadOptions extends TransferOptions {
 }
 
 export interface SearchParams {
-  /** Whole words, "a phrase" and prefix*, all of which must occur. With an author or a filter it may be empty. */
+  /** Whole words, "a phrase" and prefix*, all of which must occur; `a OR b` is either. With a filter it may be empty. */
   query: string;
   /** Words, "phrases" and prefix* of which none may occur. */
   excluded?: string;
@@ -146,6 +164,10 @@ export interface SearchParams {
   hasLink?: boolean;
   /** An extension such as `pdf`, or `image`, `video` or `audio`. */
   fileType?: string;
+  inThread?: boolean;
+  /** Only the caller's direct channels, and the threads, in which this person takes part. */
+  withUserId?: string;
+  withCount?: boolean;
   /** A single word without quotes also matches its inflections. */
   matchForms?: boolean;
   channelId?: string;
@@ -172,6 +194,8 @@ export interface SearchPage {
   hits: SearchHit[];
   /** Empty on the last page. */
   nextPageToken: string;
+  /** With `withCount`: the hits from this page on, counted up to 501. */
+  count?: number;
   /** Hits may be missing: the index is behind, or the search ran out of time. */
   isPartial: boolean;
   /** The inflections that `matchForms` has found in these hits, with spaces between them. */
@@ -209,6 +233,8 @@ export interface NewMessage {
   isStreaming?: boolean;
   /** Of an EDIT of one's own message: it destroys the earlier texts. */
   erasesEarlier?: boolean;
+  /** Of a MESSAGE or EDIT: at most 3, each for a URL in the text. An edit replaces them all. */
+  linkPreviews?: ReadonlyArray<Pick<LinkPreview, 'url'> & Partial<LinkPreview>>;
 }
 
 export interface Sent {
@@ -348,7 +374,7 @@ export interface UnreadRow {
 
 /** `unread` is absent if there is no reader. `movedTo` is the new id of a channel that was made private, for its members. */
 export type ChannelChange =
-  { channel: Channel; unread?: UnreadRow; isGone: false; isHidden?: boolean } |
+  { channel: Channel; unread?: UnreadRow; isGone: false; isHidden?: boolean; keywordSequence?: string } |
   { channel: { channelId: string }; unread?: undefined; isGone: true; movedTo?: string };
 
 export interface ChannelWatchHandlers {
@@ -431,6 +457,10 @@ export interface User {
   guestUntilUnixMs?: string;
   /** Filled like `roles`: the identity provider manages the account. */
   isProvisioned?: boolean;
+  /** Each is absent if it is empty. Guests get only the title. */
+  title?: string;
+  pronouns?: string;
+  phone?: string;
   /** For admins: the start of the day, in UTC, of the last activity. */
   lastActiveUnixMs?: string;
   /** Filled like `roles`: the password serves only for ConnectIdentity. */
@@ -629,7 +659,7 @@ export interface Methods {
   Login: [{ userId?: string; password?: string; secondFactor?: string }, LoginResult];
   Logout: [Empty, Empty];
   WhoAmI: [Empty, { user: User }];
-  SetProfile: [{ displayName?: string }, { user: User }];
+  SetProfile: [{ displayName?: string; title?: string; pronouns?: string; phone?: string }, { user: User }];
   ChangePassword: [{ oldPassword?: string; newPassword?: string; secondFactor?: string }, Empty];
   GetUsers: [{ userIds?: ReadonlyArray<string>; channelId?: string; sequences?: ReadonlyArray<string | number>;
     withTimeZones?: boolean }, { users: Array<User> }];
@@ -705,9 +735,10 @@ export interface Methods {
     count: number; nodeId: string; request: string; status: number; detail: string }>; missingNodeIds: Array<string> }];
   GetActivity: [Empty, { weeks: Array<{ startUnixMs: string; messageCount: string }> }];
   SetOrganization: [{ name?: string; logo?: string }, { name: string; logoUrl: string; callUrl: string;
-    patterns: Array<{ prefix: string; url: string }>; hasCalls?: boolean }];
+    patterns: Array<{ prefix: string; url: string }>; hasCalls?: boolean; hasLinkPreviews?: boolean }];
   SetLinks: [{ callUrl?: string; patterns?: ReadonlyArray<{ prefix?: string; url?: string }> }, { callUrl: string;
     patterns: Array<{ prefix: string; url: string }> }];
+  SetLinkPreviews: [{ isEnabled?: boolean }, Empty];
   SetRetentionPolicy: [{ publicMaxAgeMs?: string | number; privateMaxAgeMs?: string | number;
     directMaxAgeMs?: string | number; delayMs?: string | number }, { policy: { publicMaxAgeMs: string;
     privateMaxAgeMs: string; directMaxAgeMs: string }; pending: { publicMaxAgeMs: string; privateMaxAgeMs: string;
@@ -728,7 +759,7 @@ export interface Methods {
     channelIds: Array<string> }; isComplete: boolean; conversationCount: string; keptMessageCount: string;
     keptFileCount: string }];
   GetOrganization: [Empty, { name: string; logoUrl: string; callUrl: string; patterns: Array<{ prefix: string;
-    url: string }>; hasCalls?: boolean }];
+    url: string }>; hasCalls?: boolean; hasLinkPreviews?: boolean }];
   GetLogo: [Empty, { image: string; contentType: string; logoUrl: string }];
   ListAdminEvents: [{ limit?: number; pageToken?: string; actorId?: string; target?: string },
     { events: Array<{ unixMs: string; actorId: string; method: string; target: string; detail?: string }>;
@@ -743,11 +774,12 @@ export interface Methods {
     invites: Array<{ tokenId: string; userId: string; email: string; isSent: boolean; isPending: boolean;
     isGuest: boolean }>; nextPageToken: string }];
   SetNotifications: [{ settings?: { isMailOff?: boolean; timeZone?: string; hours?: ReadonlyArray<{ weekday?: number;
-    fromMinute?: number; toMinute?: number }>; language?: string }; isLanguageSuggestion?: boolean },
-    { settings: { isMailOff: boolean; timeZone: string; hours: Array<{ weekday: number; fromMinute: number;
-    toMinute: number }>; language: string } }];
+    fromMinute?: number; toMinute?: number }>; language?: string; keywords?: { words?: ReadonlyArray<string> } };
+    isLanguageSuggestion?: boolean }, { settings: { isMailOff: boolean; timeZone: string;
+    hours: Array<{ weekday: number; fromMinute: number; toMinute: number }>; language: string;
+    keywords?: { words: Array<string> } } }];
   GetNotifications: [Empty, { settings: { isMailOff: boolean; timeZone: string; hours: Array<{ weekday: number;
-    fromMinute: number; toMinute: number }>; language: string } }];
+    fromMinute: number; toMinute: number }>; language: string; keywords?: { words: Array<string> } } }];
   StopMail: [{ code?: string }, Empty];
   BeginTotp: [{ password?: string }, { secret: string; uri: string }];
   ConfirmTotp: [{ code?: string }, { recoveryCodes: Array<string> }];
@@ -763,7 +795,9 @@ export interface Methods {
     buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
     style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
     aboutThreadSequence?: string | number; replacedSequence?: string | number; erasesEarlier?: boolean;
-    metadata?: Record<string, string>; text?: string }, { sequence: string; deduplicated: boolean }];
+    metadata?: Record<string, string>; linkPreviews?: ReadonlyArray<{ url?: string; title?: string;
+    description?: string; siteName?: string; image?: string; hasImage?: boolean }>; text?: string }, { sequence: string;
+    deduplicated: boolean }];
   SendMessages: [{ messages?: ReadonlyArray<{ channelId?: string; authorId?: string; payload?: string;
     clientMessageId?: string; kind?: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
     targetSequence?: string | number; fileIds?: ReadonlyArray<string>; mentioned?: { userIds?: ReadonlyArray<string>;
@@ -771,11 +805,12 @@ export interface Methods {
     alsoInChannel?: boolean; buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
     style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
     aboutThreadSequence?: string | number; replacedSequence?: string | number; erasesEarlier?: boolean;
-    metadata?: Record<string, string>; text?: string }> }, { results: Array<{ sequence: string;
-    deduplicated: boolean }> }];
+    metadata?: Record<string, string>; linkPreviews?: ReadonlyArray<{ url?: string; title?: string;
+    description?: string; siteName?: string; image?: string; hasImage?: boolean }>; text?: string }> },
+    { results: Array<{ sequence: string; deduplicated: boolean }> }];
   ReadHistory: [{ channelId?: string; afterSequence?: string | number; limit?: number; beforeSequence?: string | number;
-    fromTimeUnixMs?: string | number; skipThreads?: boolean; encoding?: string }, { messages: Array<StoredMessage>;
-    hasMore: boolean; scannedSequence?: string }];
+    fromTimeUnixMs?: string | number; skipThreads?: boolean; withoutPreviewImages?: boolean; encoding?: string },
+    { messages: Array<StoredMessage>; hasMore: boolean; scannedSequence?: string }];
   ListChannels: [{ afterChannelId?: string; limit?: number; prefix?: string; joinedOnly?: boolean; query?: string;
     readerId?: string; withPermissions?: boolean; kinds?: ReadonlyArray<'PUBLIC' | 'PRIVATE' | 'DIRECT'>;
     defaultOnly?: boolean; memberId?: string }, { channels: Array<Channel>; hasMore: boolean }];
@@ -853,8 +888,9 @@ export interface Methods {
     heldFileCount: string }];
   SearchMessages: [{ query?: string; channelId?: string; authorId?: string; beforeUnixMs?: string | number;
     afterUnixMs?: string | number; limit?: number; pageToken?: string; matchForms?: boolean; excluded?: string;
-    hasFile?: boolean; hasLink?: boolean; fileType?: string; /** @deprecated */ encoding?: string },
-    { hits: Array<SearchHit>; nextPageToken: string; isPartial: boolean; matchedForms?: string; isFiltered?: boolean }];
+    hasFile?: boolean; hasLink?: boolean; fileType?: string; inThread?: boolean; withUserId?: string;
+    withCount?: boolean; /** @deprecated */ encoding?: string }, { hits: Array<SearchHit>; nextPageToken: string;
+    isPartial: boolean; matchedForms?: string; isFiltered?: boolean; count?: number }];
   SetCommands: [{ botId?: string; commands?: ReadonlyArray<{ name?: string; hint?: string; description?: string;
     botId?: string }>; validateOnly?: boolean }, Empty];
   ListCommands: [{ withApps?: boolean }, { commands: Array<{ name: string; hint: string; description: string;
@@ -871,15 +907,20 @@ export interface Methods {
     buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
     style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
     aboutThreadSequence?: string | number; replacedSequence?: string | number; erasesEarlier?: boolean;
-    metadata?: Record<string, string>; text?: string }; sendUnixMs?: string | number; isReminder?: boolean;
-    replacesScheduledId?: string }, { scheduled: { scheduledId: string; message: { channelId: string; authorId: string;
-    payload: string; clientMessageId: string; kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
+    metadata?: Record<string, string>; linkPreviews?: ReadonlyArray<{ url?: string; title?: string;
+    description?: string; siteName?: string; image?: string; hasImage?: boolean }>; text?: string };
+    sendUnixMs?: string | number; isReminder?: boolean; replacesScheduledId?: string;
+    repeat?: { weekdays?: ReadonlyArray<number>; dayOfMonth?: number; timeZone?: string } },
+    { scheduled: { scheduledId: string; message: { channelId: string; authorId: string; payload: string;
+    clientMessageId: string; kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
     targetSequence: string; fileIds: Array<string>; mentioned: { userIds: Array<string>; isEveryone: boolean;
     isHere: boolean; groupIds: Array<string> }; inThread: boolean; alsoInChannel: boolean;
     buttons: Array<{ actionId: string; label: string; value: string; style: 'PLAIN' | 'PRIMARY' | 'DANGER' }>;
     aboutChannelId: string; layout: string; isStreaming: boolean; aboutThreadSequence: string; replacedSequence: string;
-    erasesEarlier: boolean; metadata: Record<string, string>; text?: string }; sendUnixMs: string; isReminder: boolean;
-    failure: string } }];
+    erasesEarlier: boolean; metadata: Record<string, string>; linkPreviews: Array<{ url: string; title: string;
+    description: string; siteName: string; image: string; hasImage?: boolean }>; text?: string }; sendUnixMs: string;
+    isReminder: boolean; failure: string; repeat?: { weekdays: Array<number>; dayOfMonth: number;
+    timeZone: string } } }];
   ListScheduled: [{ afterScheduledId?: string; limit?: number; withFiles?: boolean },
     { scheduled: Array<{ scheduledId: string; message: { channelId: string; authorId: string; payload: string;
     clientMessageId: string; kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
@@ -887,9 +928,13 @@ export interface Methods {
     isHere: boolean; groupIds: Array<string> }; inThread: boolean; alsoInChannel: boolean;
     buttons: Array<{ actionId: string; label: string; value: string; style: 'PLAIN' | 'PRIMARY' | 'DANGER' }>;
     aboutChannelId: string; layout: string; isStreaming: boolean; aboutThreadSequence: string; replacedSequence: string;
-    erasesEarlier: boolean; metadata: Record<string, string>; text?: string }; sendUnixMs: string; isReminder: boolean;
-    failure: string }>; hasMore: boolean; files: Array<StoredFile> }];
+    erasesEarlier: boolean; metadata: Record<string, string>; linkPreviews: Array<{ url: string; title: string;
+    description: string; siteName: string; image: string; hasImage?: boolean }>; text?: string }; sendUnixMs: string;
+    isReminder: boolean; failure: string; repeat?: { weekdays: Array<number>; dayOfMonth: number; timeZone: string } }>;
+    hasMore: boolean; files: Array<StoredFile> }];
   CancelScheduled: [{ scheduledId?: string }, Empty];
+  PreviewLink: [{ url?: string }, { preview: { url: string; title: string; description: string; siteName: string;
+    image: string; hasImage?: boolean } }];
   SetEmoji: [{ name?: string; image?: string; aliasOf?: string }, { emoji: { name: string; url: string; aliasOf: string;
     creatorId: string } }];
   DeleteEmoji: [{ name?: string }, Empty];
@@ -1056,7 +1101,9 @@ export interface Methods {
     timestampUnixMs?: string | number; payload?: string; parentKey?: string; alsoInChannel?: boolean;
     mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean; isHere?: boolean;
     groupIds?: ReadonlyArray<string> }; fileIds?: ReadonlyArray<string>; reactions?: ReadonlyArray<{ authorId?: string;
-    emoji?: string }>; isPinned?: boolean; metadata?: Record<string, string> }> },
+    emoji?: string }>; isPinned?: boolean; metadata?: Record<string, string>;
+    linkPreviews?: ReadonlyArray<{ url?: string; title?: string; description?: string; siteName?: string;
+    image?: string; hasImage?: boolean }> }> },
     { results: Array<{ outcome: 'OUTCOME_UNSPECIFIED' | 'STORED' | 'EXISTS' | 'INVALID' | 'TOO_LARGE' | 'AUTHOR_ERASED' | 'FILE_NOT_FOUND';
     isOrphan: boolean; isLate: boolean; refusedReactionCount: number; isPinRefused: boolean }> }];
   FindImported: [{ channelId?: string; sourceKeys?: ReadonlyArray<string>; fileNames?: ReadonlyArray<string>;
@@ -1064,8 +1111,10 @@ export interface Methods {
     timestampUnixMs?: string | number; payload?: string; parentKey?: string; alsoInChannel?: boolean;
     mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean; isHere?: boolean;
     groupIds?: ReadonlyArray<string> }; fileIds?: ReadonlyArray<string>; reactions?: ReadonlyArray<{ authorId?: string;
-    emoji?: string }>; isPinned?: boolean; metadata?: Record<string, string> }>; listsMembers?: boolean },
-    { exists: Array<boolean>; isFileMissing: Array<boolean>; isMemberListed: Array<boolean>; listedMemberCount: number;
+    emoji?: string }>; isPinned?: boolean; metadata?: Record<string, string>;
+    linkPreviews?: ReadonlyArray<{ url?: string; title?: string; description?: string; siteName?: string;
+    image?: string; hasImage?: boolean }> }>; listsMembers?: boolean }, { exists: Array<boolean>;
+    isFileMissing: Array<boolean>; isMemberListed: Array<boolean>; listedMemberCount: number;
     hasImportedMessages: boolean; isComplete: Array<boolean>; earliestUnixMs: string; sequences: Array<string>;
     importedMemberIds: Array<string>; hasOtherMembers: boolean; canRemoveMembers: boolean;
     newestImportedUnixMs: string }];

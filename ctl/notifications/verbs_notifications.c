@@ -1,8 +1,10 @@
 /* The subcommand notifications. */
 #include "accounts/accounts.h"
+#include "base/unconst.h"
 #include "cli/action.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "cli/weekdays.h"
 #include "verbs.h"
 
 #include <ctype.h>
@@ -11,8 +13,6 @@
 #include <strings.h>
 
 #define SPANS_MAX 10
-
-static const char *const days[] = {"mon", "tue", "wed", "thu", "fri", "sat", "sun"};
 
 static Raftogram__V1__NotificationSettings
 settings_of(const Raftogram__V1__NotificationsResponse *response)
@@ -32,19 +32,23 @@ static int print(const Raftogram__V1__NotificationsResponse *response, bool is_j
         for (size_t i = 0; i < settings.n_hours; i++) {
             const Raftogram__V1__NotificationHours *hours = settings.hours[i];
             buf_printf(&text, "%s%s=%u:%02u-%u:%02u", i > 0 ? " " : "",
-                       days[(hours->weekday + 6) % 7], hours->from_minute / 60,
+                       weekdays_name(hours->weekday), hours->from_minute / 60,
                        hours->from_minute % 60, hours->to_minute / 60, hours->to_minute % 60);
         }
         table_add_text(&table, settings.is_mail_off ? "off" : "on");
         table_add_text(&table, settings.time_zone[0] != '\0' ? settings.time_zone : "-");
         table_add_text(&table, text.size > 0 ? buf_text(&text) : "always");
         table_print(&table);
+        for (size_t i = 0; settings.keywords != NULL && i < settings.keywords->n_words; i++) {
+            accounts_say(stdout, "%s%s", i == 0 ? "Keywords: " : "          ",
+                         settings.keywords->words[i]);
+        }
     }
     return EXIT_DONE;
 }
 
-/* SetNotifications replaces all settings, so it gets the current ones for the other half: the mail
- * if `changed` has hours, and otherwise the hours. */
+/* SetNotifications replaces the mail and the hours together, so it gets the current ones for what
+ * `changed` is not about. */
 static int change(struct cluster *cluster, Raftogram__V1__NotificationSettings changed,
                   bool is_of_hours, bool is_json)
 {
@@ -54,7 +58,10 @@ static int change(struct cluster *cluster, Raftogram__V1__NotificationSettings c
         return code;
     }
     Raftogram__V1__NotificationSettings settings = is_of_hours ? changed : settings_of(current);
-    settings.is_mail_off = is_of_hours ? settings_of(current).is_mail_off : changed.is_mail_off;
+    const bool is_of_mail = !is_of_hours && changed.keywords == NULL;
+    settings.is_mail_off = is_of_mail ? changed.is_mail_off : settings_of(current).is_mail_off;
+    settings.alerts_case = changed.alerts_case;
+    settings.keywords = changed.keywords;
     Raftogram__V1__SetNotificationsRequest request = RAFTOGRAM__V1__SET_NOTIFICATIONS_REQUEST__INIT;
     request.settings = &settings;
     SCOPED_PROTO Raftogram__V1__NotificationsResponse *response = NULL;
@@ -81,22 +88,23 @@ static int run_mail(struct cluster *cluster, const struct arguments *arguments)
     return change(cluster, settings, false, arguments->is_json);
 }
 
+static int run_keywords(struct cluster *cluster, const struct arguments *arguments)
+{
+    Raftogram__V1__Keywords keywords = RAFTOGRAM__V1__KEYWORDS__INIT;
+    const bool is_none = arguments->operand_count == 2 && arguments->operands[1][0] == '\0';
+    keywords.words = unconst(&arguments->operands[1]);
+    keywords.n_words = is_none ? 0 : arguments->operand_count - 1;
+    Raftogram__V1__NotificationSettings settings = RAFTOGRAM__V1__NOTIFICATION_SETTINGS__INIT;
+    settings.alerts_case = RAFTOGRAM__V1__NOTIFICATION_SETTINGS__ALERTS_KEYWORDS;
+    settings.keywords = &keywords;
+    return change(cluster, settings, false, arguments->is_json);
+}
+
 static bool skip(const char **at, char wanted)
 {
     const bool is_there = **at == wanted;
     *at += is_there;
     return is_there;
-}
-
-static bool read_day(const char **at, uint32_t *out)
-{
-    for (*out = 0; *out < 7; ++*out) {
-        if (strncasecmp(*at, days[*out], 3) == 0) {
-            *at += 3;
-            return true;
-        }
-    }
-    return false;
 }
 
 static bool read_number(const char **at, uint32_t max, uint32_t *out)
@@ -123,18 +131,15 @@ static bool add_span(const char *at, Raftogram__V1__NotificationHours *items,
                      Raftogram__V1__NotificationSettings *settings)
 {
     Raftogram__V1__NotificationHours hours = RAFTOGRAM__V1__NOTIFICATION_HOURS__INIT;
-    uint32_t first;
-    if (!read_day(&at, &first)) {
-        return false;
-    }
-    uint32_t last = first;
-    if ((skip(&at, '-') && !read_day(&at, &last)) || !skip(&at, '=') ||
+    uint32_t weekdays[WEEKDAYS];
+    const size_t count = weekdays_read(&at, weekdays);
+    if (count == 0 || !skip(&at, '=') ||
         !read_minute(&at, &hours.from_minute) || !skip(&at, '-') ||
         !read_minute(&at, &hours.to_minute) || *at != '\0') {
         return false;
     }
-    for (uint32_t i = 0; i <= (last + 7 - first) % 7; i++) {
-        hours.weekday = (first + i) % 7 + 1;
+    for (size_t i = 0; i < count; i++) {
+        hours.weekday = weekdays[i];
         items[settings->n_hours] = hours;
         settings->hours[settings->n_hours] = &items[settings->n_hours];
         settings->n_hours++;
@@ -164,6 +169,7 @@ static const struct action actions[] = {
     {"mail", "on|off", 1, 1, 0, run_mail},
     {"hours", "ZONE DAYS=FROM-TO...", 2, 1 + SPANS_MAX, 0, run_hours},
     {"always", "", 0, 0, 0, run_hours},
+    {"keywords", "WORD...", 1, ARGUMENTS_OPERANDS_MAX - 1, 0, run_keywords},
 };
 
 static int run_notifications(struct cluster *cluster, const struct arguments *arguments)
@@ -176,17 +182,18 @@ static int run_notifications(struct cluster *cluster, const struct arguments *ar
 
 const struct verb verb_notifications = {
     .name = "notifications",
-    .synopsis = "[show|mail|hours|always]",
-    .summary = "Shows or sets your hours and notification mail",
+    .synopsis = "[show|mail|hours|always|keywords]",
+    .summary = "Shows or sets your hours, keywords and notification mail",
     .help = "  show                        prints your settings; this is the default\n"
             "  mail on|off                 turns mail about missed messages on or off\n"
             "  hours ZONE DAYS=FROM-TO...  allows push, sounds and mail only in these hours\n"
             "  always                      removes the hours\n"
+            "  keywords WORD...            replaces the words that notify you; '' removes all\n"
             "\n"
             "Examples:\n"
             "  raftogramctl notifications mail off\n"
             "  raftogramctl notifications hours Europe/Berlin mon-fri=9-17:30 sat=10-12\n",
-    .operands_max = 2 + SPANS_MAX,
-    .first_operand = "show|mail|hours|always",
+    .operands_max = ARGUMENTS_OPERANDS_MAX,
+    .first_operand = "show|mail|hours|always|keywords",
     .run = run_notifications,
 };

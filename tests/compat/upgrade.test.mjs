@@ -189,6 +189,8 @@ test(`the methods of a new format are refused beside ${release.name}, and work a
     SetChannelMetadata: { channelId: channel.channelId, metadata },
     CreateOutgoingHook: { allConversations: true, name: 'shop', url: receiver.origin },
   });
+  const repeat = { weekdays: [1], timeZone: 'UTC' };
+  calls.push(['ScheduleMessage', { message: { channelId: 'a' }, sendUnixMs: Date.now() + 86_400_000, repeat }]);
   const assertAll = async (outcome) => {
     for (const [method, request] of calls)
       assert.equal(await outcomeOf(team.grpc(upgraded, team.root, method, request)), outcome, method);
