@@ -22,6 +22,7 @@ extern const struct command_type holds_commands[];
 extern const struct command_type hooks_commands[];
 extern const struct command_type import_commands[];
 extern const struct command_type interaction_commands[];
+extern const struct command_type keywords_commands[];
 extern const struct command_type kv_commands[];
 extern const struct command_type link_previews_commands[];
 extern const struct command_type mail_commands[];
@@ -31,6 +32,7 @@ extern const struct command_type notifications_commands[];
 extern const struct command_type organization_commands[];
 extern const struct command_type people_commands[];
 extern const struct command_type policy_commands[];
+extern const struct command_type profiles_commands[];
 extern const struct command_type provisioning_commands[];
 extern const struct command_type push_commands[];
 extern const struct command_type renewal_commands[];
@@ -85,6 +87,8 @@ static const struct command_type *const features[] = {
     metadata_commands,
     calls_commands,
     link_previews_commands,
+    profiles_commands,
+    keywords_commands,
     NULL,
 };
 

@@ -24,6 +24,7 @@
 #include "services/hooks/hooks.h"
 #include "services/import/import.h"
 #include "services/keyring/keyring.h"
+#include "services/keywords/keywords.h"
 #include "services/kv/kv.h"
 #include "services/languages/languages.h"
 #include "services/link_previews/link_previews.h"
@@ -37,6 +38,7 @@
 #include "services/policy/policy.h"
 #include "services/presence/presence.h"
 #include "services/previews/previews.h"
+#include "services/profiles/profiles.h"
 #include "services/provisioning/provisioning.h"
 #include "services/push/push.h"
 #include "services/renewal/renewal.h"
@@ -62,5 +64,5 @@ const struct service *const services[] = {
     &assistants_service,   &channel_names_service, &retention_service,     &holds_service,
     &provisioning_service, &activity_service,      &export_service,        &end_users_service,
     &metadata_service,     &conversations_service, &calls_service,         &link_previews_service,
-    NULL,
+    &keywords_service,     &profiles_service,      NULL,
 };

@@ -46,6 +46,8 @@ extern const struct record_type *const provisioning_records[];
 extern const struct record_type *const activity_records[];
 extern const struct record_type *const end_user_records[];
 extern const struct record_type *const call_records[];
+extern const struct record_type *const keywords_records[];
+extern const struct record_type *const profiles_records[];
 extern const struct record_type *const link_previews_records[];
 
 static const struct record_type *const *const features[] = {
@@ -60,7 +62,7 @@ static const struct record_type *const *const features[] = {
     name_records,          app_features_records, views_records,     stream_records,
     assistant_records,     origin_records,       retention_records, hold_records,
     provisioning_records,  activity_records,     end_user_records,  call_records,
-    link_previews_records,
+    link_previews_records, keywords_records,     profiles_records,
 };
 
 const struct record_type *record_type_at(size_t index)

@@ -129,6 +129,8 @@ static struct command example(enum command_kind kind)
     case COMMAND_HOLD:
     case COMMAND_EMOJI:
     case COMMAND_LANGUAGE:
+    case COMMAND_KEYWORDS:
+    case COMMAND_PROFILE:
     case COMMAND_RENEWAL:
     case COMMAND_ADOPT_TOKEN:
     case COMMAND_SECOND_FACTOR:
