@@ -38,7 +38,7 @@ export function previewsSection(client, isEnabled = false) {
   return section(
     t('Link previews'),
     EFFECT,
-    make('label', { class: 'check' }, box, t('Show previews of links')),
+    make('label', { class: 'check' }, box, t('Let members add link previews')),
     result,
   );
 }

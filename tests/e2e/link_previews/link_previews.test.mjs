@@ -43,11 +43,13 @@ test('the overview offers previews until an admin has decided, and the switch ch
   await see(page, '#check-link-previews', 'Link previews are off.');
 
   const laptop = await scene.open(scene.root, '#general');
+  await openAdmin(laptop, 'Overview');
+  await see(laptop, '#check-leavers[data-state=good]');
+  assert.equal(await laptop.locator('#check-link-previews').count(), 0);
   await openAdmin(laptop, 'Organization');
   await laptop.check('#link-previews');
   await see(laptop, '.part-note', 'Link previews are on.');
   await shot(laptop, 'link-previews-switch');
-  assert.equal(await laptop.locator('#check-link-previews').count(), 0);
   await openAdmin(laptop, 'Events');
   await laptop.getByText('turned link previews').first().waitFor();
 });
