@@ -181,8 +181,6 @@ static const struct method_case {
     {DISPATCH_GET_ACTIVITY, "{}", AUTH_USERS},
     {DISPATCH_SET_ORGANIZATION, "{}", AUTH_USERS},
     {DISPATCH_SET_LINKS, "{}", AUTH_USERS},
-    {DISPATCH_SET_LINK_PREVIEWS, "{}", AUTH_USERS},
-    {DISPATCH_PREVIEW_LINK, "{}", 0},
     {DISPATCH_SET_RETENTION_POLICY, "{}", AUTH_USERS},
     {DISPATCH_GET_RETENTION_POLICY, "{}", 0},
     {DISPATCH_PREVIEW_RETENTION_POLICY, "{}", AUTH_USERS},
@@ -250,6 +248,8 @@ static const struct method_case {
     {DISPATCH_SEND_CALL_SIGNAL, "", 0},
     {DISPATCH_WAIT_FOR_CALL, "", 0},
     {DISPATCH_TEST_CALLS, "", AUTH_USERS},
+    {DISPATCH_SET_LINK_PREVIEWS, "{}", AUTH_USERS},
+    {DISPATCH_PREVIEW_LINK, "{}", 0},
 };
 
 /* ---- the fixture: roles by name, and callers who have one ---- */
