@@ -16,7 +16,7 @@ import {
   retrying,
   startPreviews,
 } from './previews.js';
-import { clock } from '../voice/clock.js';
+import { lengthOf } from '../voice/clock.js';
 import { voicePlayer } from '../voice/voice.js';
 import { t } from '../languages/translate.js';
 
@@ -248,7 +248,7 @@ function fileCard(file) {
   if (isRecording(file)) {
     const player = playerInPlace(file);
     if (player) return make('div', { class: 'file-box' }, player, save, facts);
-    setText(facts, clock(Number(file.durationMs)));
+    setText(facts, lengthOf(file));
   }
   if (playerOf(file)) return mediaCard(file, text);
   save.className = 'file-card';

@@ -1,7 +1,7 @@
 // Names of files and errors about them, as people read them.
 import { make } from '../lib/dom.js';
 import { byteCount, explain } from '../lib/format.js';
-import { clock } from '../voice/clock.js';
+import { lengthOf } from '../voice/clock.js';
 import { t, tn } from '../languages/translate.js';
 
 // Invisible characters, among them those that reverse the text. Joiners belong to ordinary spelling and to emoji.
@@ -36,7 +36,7 @@ export function fileNameElement(name) {
  * @param {{name: string, durationMs?: number}} file
  */
 export const fileLabel = ({ name, durationMs }) =>
-  durationMs ? t('Voice message ({duration})', { duration: clock(Math.max(durationMs, 1000)) }) : plainName(name);
+  durationMs ? t('Voice message ({duration})', { duration: lengthOf({ durationMs }) }) : plainName(name);
 
 /**
  * Stands for a message that has no text.

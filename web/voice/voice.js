@@ -1,5 +1,5 @@
 // What the first screen has of voice messages. The player and the recorder load on demand.
-import { clock } from './clock.js';
+import { lengthOf } from './clock.js';
 import { icon, make } from '../lib/dom.js';
 import { onDemand } from '../lib/on_demand.js';
 import { t } from '../languages/translate.js';
@@ -23,7 +23,7 @@ export function voicePlayer(recording) {
     { class: 'voice-player', role: 'group', 'aria-label': t('Voice message') },
     make('button', { type: 'button', class: 'file-icon', 'aria-label': t('Play|verb') }, icon('play')),
     make('span', {}, t('Voice message')),
-    make('span', { class: 'file-facts' }, clock(Math.max(recording.durationMs, 1000))),
+    make('span', { class: 'file-facts' }, lengthOf(recording)),
   );
   return Object.assign(element, { recording });
 }

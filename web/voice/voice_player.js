@@ -1,6 +1,6 @@
 // Plays voice messages in their place, one at a time. The sound goes on while its message is redrawn, and ends when the
 // page no longer shows it. Times come from the stored duration, because a browser's recording does not state its own.
-import { clock } from './clock.js';
+import { clock, lengthOf } from './clock.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { t } from '../languages/translate.js';
 
@@ -109,7 +109,7 @@ class VoicePlayer extends HTMLElement {
     title.hidden = isLoaded || problem !== '';
     setText(title, isLoading ? t('Loading…') : t('Voice message'));
     this.#slider.hidden = !isLoaded;
-    const total = clock(Math.max(this.#recording.durationMs, 1000));
+    const total = lengthOf(this.#recording);
     const time = isLoaded ? `${clock(audio.currentTime * 1000)} / ${total}` : total;
     this.#slider.value = isLoaded ? audio.currentTime : 0;
     this.#slider.setAttribute('aria-valuetext', time);
