@@ -343,13 +343,18 @@ test('when another tab logs in as somebody else, what is unsent waits for its au
   const page = await openAs(lea);
   await leaveUnsent(page);
   const other = await open('readyz', page);
-  // As the end of a single sign-on does.
-  const signOn = ({ session: { token, expiresUnixMs, user } }) =>
-    other.evaluate((session) => localStorage.setItem('raftogram.session', JSON.stringify(session)), {
+  // As the end of a single sign-on does. A page stores its session again when it plans the renewal, and could
+  // overwrite one that another tab stores in the same instant.
+  const signOn = async ({ session: { token, expiresUnixMs, user } }) => {
+    await until('a planned renewal', () =>
+      other.evaluate(() => localStorage.getItem('raftogram.session').includes('renewAtUnixMs')),
+    );
+    await other.evaluate((session) => localStorage.setItem('raftogram.session', JSON.stringify(session)), {
       token,
       expiresUnixMs,
       userId: user.userId,
     });
+  };
   await page.bringToFront();
   await signOn(max);
   await seeName(page, 'max');
