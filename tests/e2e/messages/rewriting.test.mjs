@@ -58,6 +58,8 @@ test('an edit leaves no earlier text in the cluster, in a reader’s history or 
   await send(scene.ann, 'edits', 'kept beside it', { kind: 'EDIT', targetSequence });
   await reader.reload();
   await see(reader, '#messages .text', 'kept beside it edited');
+  // The offline copy takes an author's edit for a rewrite, until it has been read again.
+  await until('the history', () => offersHistory(reader));
   await act(rowIn(reader), 'Earlier versions');
   assert.deepEqual(await reader.locator('#versions-list .text').allTextContents(), ['harmless', 'kept beside it']);
 });
