@@ -9,6 +9,7 @@ import { directory } from '../people/directory.js';
 /** @typedef {import('../raftogram.js').LinkPreview} LinkPreview */
 /** @typedef {{channelId: string, sequence: number | string}} Source the message or edit that has the pictures */
 
+const FIXED_HOST_MAX = 40; // a longer host might not fit beside the picture, so its card may grow
 const PICTURES_MAX = 100; // kept for a channel that is opened again
 
 /** @type {Map<string, string>} in base64, by source and URL */
@@ -57,6 +58,7 @@ export function previewCard({ url, title, description, siteName, image, hasImage
     line('page-name', siteName),
   );
   const words = make('span', { class: 'page-words' }, site, line('page-title', title), line('page-about', description));
+  words.classList.toggle('is-fixed', box !== '' && target.host.length <= FIXED_HOST_MAX);
   return make('div', { class: 'page-card' }, linkTo(target, words, box), button);
 }
 
