@@ -145,7 +145,8 @@ test('scans and embedded fonts are drawn, also without the features that iOS 16.
   const removal = `delete Promise.withResolvers; delete Promise.try; delete ArrayBuffer.prototype.transferToFixedLength;
     delete Map.prototype.getOrInsertComputed; delete Math.sumPrecise; delete Uint8Array.prototype.toHex;
     delete URL.parse; delete AbortSignal.any; delete globalThis.Float16Array; delete globalThis.Iterator;
-    delete ReadableStream.prototype[Symbol.asyncIterator]; delete globalThis.ImageDecoder;`;
+    delete ReadableStream.prototype[Symbol.asyncIterator]; delete globalThis.ImageDecoder;
+    delete Blob.prototype.bytes; delete Response.prototype.bytes;`;
   await page.context().route(/pdf(_worker)?\.js$/, async (route) => {
     const response = await route.fetch();
     await route.fulfill({ response, body: removal + (await response.text()) });

@@ -123,6 +123,17 @@ test('discarding, leaving and a lost microphone release it, and only discarding 
   await released(4);
 });
 
+test('the buttons of the message box fit on the narrowest phone', async () => {
+  await begin({ viewport: { width: 320, height: 640 } });
+  await page.evaluate(() => document.getElementById('meeting-button').removeAttribute('hidden'));
+  const boxes = await Promise.all(
+    (await page.locator('#composer button:visible').all()).map((one) => one.boundingBox()),
+  );
+  await shot(page, 'voice-narrow');
+  for (const [i, { x, width }] of boxes.entries())
+    assert.ok(width >= 24 && x + width <= (boxes[i + 1]?.x ?? 310) + 0.5);
+});
+
 test('a refused or missing microphone is explained', async () => {
   await begin();
   for (const [name, words] of [
