@@ -37,6 +37,23 @@ describe('attention', () => {
     assert.deepEqual([reply.text, reply.isRewritten], ['public', true]);
   });
 
+  scene.test('sends link previews and a recording, and reads the previews of the latest edit', async (driver) => {
+    await scene.call('SetLinkPreviews', { isEnabled: true });
+    const client = await bot(driver);
+    const channel = await scene.channel([]);
+    const path = join(scene.dir, scene.name('voice'));
+    writeFileSync(path, 'sound');
+    const file = await client.call('upload', { channel, name: 'voice.m4a', durationMs: 4200, path });
+    const text = 'https://a.example/';
+    await client.send({ channel, text, files: [file.id], linkPreviews: [{ url: text, title: 'first' }] });
+    assert.equal((await scene.stock.all(channel))[0].files[0].durationMs, 4200);
+    const titles = async (current) => (await client.call('history', { channel, current }))[0].linkPreviews ?? [];
+    await client.send({ channel, text, kind: 'EDIT', target: 1, linkPreviews: [{ url: text, title: 'second' }] });
+    assert.deepEqual([await titles(false), await titles(true)], [['first'], ['second']]);
+    await client.send({ channel, text, kind: 'EDIT', target: 1 });
+    assert.deepEqual(await titles(true), []);
+  });
+
   scene.test('sends and reads threads', async (driver) => {
     const client = await bot(driver);
     const channel = await scene.channel(['root']);

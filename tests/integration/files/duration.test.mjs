@@ -22,14 +22,19 @@ const post = (query, more) =>
 /** @param {string} query @param {Record<string, string>} pairs */
 async function uploadResumably(query, pairs) {
   const tus = { 'tus-resumable': '1.0.0' };
-  const metadata = Object.entries({ channel: 'c', filename: 'voice.m4a', ...pairs }).map(([key, value]) => `${key} ${btoa(value)}`);
+  const metadata = Object.entries({ channel: 'c', filename: 'voice.m4a', ...pairs }).map(
+    ([key, value]) => `${key} ${btoa(value)}`,
+  );
   const created = await exchange(node, `/v1/uploads${query}`, {
     method: 'POST',
     headers: { ...tus, 'upload-length': '4', 'upload-metadata': metadata.join() },
   });
   for (const offset of ['0', '2']) {
     const headers = { ...tus, 'upload-offset': offset, 'content-type': 'application/offset+octet-stream' };
-    assert.equal((await exchange(node, created.headers.location, { method: 'PATCH', headers, body: 'ab' })).status, 204);
+    assert.equal(
+      (await exchange(node, created.headers.location, { method: 'PATCH', headers, body: 'ab' })).status,
+      204,
+    );
   }
   return created.headers.location.split('/').at(-1);
 }
@@ -46,7 +51,10 @@ test('every upload stores it, and a file without one has no such field', async (
     await grpcUpload(client, { channelId: 'c', name: 'a', durationMs: 3 }, Buffer.from('sound')),
   ];
   const durations = [undefined, 1, 4294967295, 3];
-  assert.deepEqual(files.map((file) => file.durationMs), durations);
+  assert.deepEqual(
+    files.map((file) => file.durationMs),
+    durations,
+  );
   const fileIds = files.map((file) => file.fileId);
   fileIds.push(await uploadResumably('', { durationMs: '4' }), await uploadResumably('?durationMs=5', {}));
   await client.send({ channelId: 'c', authorId: 'ann', fileIds });
@@ -56,7 +64,10 @@ test('every upload stores it, and a file without one has no such field', async (
     headers: { 'content-type': 'application/json' },
     body: '{"channelId": "c"}',
   });
-  assert.deepEqual(json.messages[0].files.map((/** @type {any} */ file) => file.durationMs), [...durations, 4, 5]);
+  assert.deepEqual(
+    json.messages[0].files.map((/** @type {any} */ file) => file.durationMs),
+    [...durations, 4, 5],
+  );
   assert.equal((await grpcDownload(client, { fileId: fileIds[1] })).files[0].durationMs, 1);
 });
 

@@ -68,7 +68,11 @@ test('every way of sending stores the largest previews, and subscribers on every
     const messages = stream.messages;
     assert.deepEqual(messages[0].metadata, { order: '1' });
     if (protocol === 'grpc') assert.equal(messages[6].linkPreviews[2].url, urls[2]);
-    else assert.deepEqual(messages.map((stored) => stored.linkPreviews), expected);
+    else
+      assert.deepEqual(
+        messages.map((stored) => stored.linkPreviews),
+        expected,
+      );
   }
 });
 
@@ -190,14 +194,29 @@ test('somebody who joins later does not get the previews of an edit of an earlie
 
 test('without their images, 50 large previews fit into one page', async () => {
   const channelId = await createRoom();
-  const message = { channelId, text: `${A} ${B}`, linkPreviews: [card(A, { image: imageOf(65536) }), card(B, { image: '' })] };
+  const message = {
+    channelId,
+    text: `${A} ${B}`,
+    linkPreviews: [card(A, { image: imageOf(65536) }), card(B, { image: '' })],
+  };
   for (let i = 0; i < 6; i++) await call('ann', 'SendMessages', { messages: Array(10).fill(message) });
   assert.ok((await historyOf(channelId)).length < 50);
   /** @type {[object, number, boolean][]} */
-  const reads = [[{}, 1, true], [{ afterSequence: 10 }, 11, false], [{ beforeSequence: 99 }, 11, true], [{ beforeSequence: 51 }, 1, false]];
+  const reads = [
+    [{}, 1, true],
+    [{ afterSequence: 10 }, 11, false],
+    [{ beforeSequence: 99 }, 11, true],
+    [{ beforeSequence: 51 }, 1, false],
+  ];
   for (const skipThreads of [false, true]) {
     for (const [cursor, first, hasMore] of reads) {
-      const page = await call('bob', 'ReadHistory', { channelId, limit: 50, withoutPreviewImages: true, skipThreads, ...cursor });
+      const page = await call('bob', 'ReadHistory', {
+        channelId,
+        limit: 50,
+        withoutPreviewImages: true,
+        skipThreads,
+        ...cursor,
+      });
       assert.deepEqual([Number(page.messages[0].sequence), page.messages.length, page.hasMore], [first, 50, hasMore]);
       assert.deepEqual(page.messages[49].linkPreviews, [bare(A), card(B, { image: '' })]);
       assert.equal('scannedSequence' in page, skipThreads && hasMore);

@@ -34,8 +34,15 @@ test('every export has previews and durations, and an import from a backup bring
   const backup = await company.save();
 
   const { stdout } = await target.run(['backup', 'export', backup]);
-  const lines = stdout.trim().split('\n').map((/** @type {string} */ line) => JSON.parse(line)).filter(({ type }) => type === 'message');
-  assert.deepEqual(lines.map((line) => line.linkPreviews), [first.linkPreviews, current.linkPreviews, undefined]);
+  const lines = stdout
+    .trim()
+    .split('\n')
+    .map((/** @type {string} */ line) => JSON.parse(line))
+    .filter(({ type }) => type === 'message');
+  assert.deepEqual(
+    lines.map((line) => line.linkPreviews),
+    [first.linkPreviews, current.linkPreviews, undefined],
+  );
   assert.equal(lines[2].files[0].durationMs, 64900);
 
   const inSlack = messagesIn((await company.export('slack', ['-private', '-backup', backup])).files, 'links');
@@ -54,7 +61,10 @@ test('every export has previews and durations, and an import from a backup bring
   await target.import(backup, ['-channel', channelId], { format: 'backup' });
   const [restored] = (await company.by('ann', 'ListChannels', { prefix: 'pv' })).channels;
   const history = await target.history(restored.channelId, company.as.ann);
-  assert.partialDeepStrictEqual(history, [{ linkPreviews: [{ url, title: '<script>' }] }, { files: [{ durationMs: 64900 }] }]);
+  assert.partialDeepStrictEqual(history, [
+    { linkPreviews: [{ url, title: '<script>' }] },
+    { files: [{ durationMs: 64900 }] },
+  ]);
 });
 
 test('deletion, erasesEarlier, trimming and erasure remove previews, unless a hold keeps them', async (t) => {
@@ -67,7 +77,8 @@ test('deletion, erasesEarlier, trimming and erasure remove previews, unless a ho
     await company.say('ann', short, url, cards(`${name}-trimmed`));
     await company.say('ann', short, 'newer');
     /** @type {(way: string, more?: object, author?: string) => Promise<string>} */
-    const say = (way, more, author = 'ann') => company.say(author, channelId, url, { ...cards(`${name}-${way}`), ...more });
+    const say = (way, more, author = 'ann') =>
+      company.say(author, channelId, url, { ...cards(`${name}-${way}`), ...more });
     const deleted = await say('deleted');
     await say('edited', { kind: 'EDIT', targetSequence: deleted });
     await company.say('ann', channelId, '', { kind: 'DELETE', targetSequence: deleted });

@@ -18,7 +18,10 @@ test('an end user cannot send a preview', async (t) => {
   await team.call(team.root, 'SetLinkPreviews', { isEnabled: true });
   const channelId = await createRoom(team, [(await addEndUser(team, 'kim')).userId]);
   const kim = bearer(endUserToken(team, 'kim'));
-  assert.equal(await outcomeOf(team.call(kim, 'SendMessage', { channelId, ...content })), 'PERMISSION_DENIED FORBIDDEN');
+  assert.equal(
+    await outcomeOf(team.call(kim, 'SendMessage', { channelId, ...content })),
+    'PERMISSION_DENIED FORBIDDEN',
+  );
   await team.call(kim, 'SendMessage', { channelId, payload: content.payload });
 });
 

@@ -29,7 +29,9 @@ static void assert_refused(const ProtobufCMessageDescriptor *descriptor, const c
 }
 
 /* The end of a ReadHistoryRequest that has no other cursor. */
-#define REST ",\"beforeSequence\":\"0\",\"fromTimeUnixMs\":\"0\",\"skipThreads\":false}"
+#define REST                                                                    \
+    ",\"beforeSequence\":\"0\",\"fromTimeUnixMs\":\"0\",\"skipThreads\":false," \
+    "\"withoutPreviewImages\":false}"
 
 /* Decodes, and encodes to `expected`. */
 static void assert_decoded(const ProtobufCMessageDescriptor *descriptor, const char *text,

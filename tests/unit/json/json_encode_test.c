@@ -96,10 +96,12 @@ static void test_messenger_reads_look_as_the_contract_says(void **state)
     read.after_sequence = 5;
     read.limit = UINT32_MAX;
     assert_camel(&read, "{\"channelId\":\"c\",\"afterSequence\":\"5\",\"limit\":4294967295,"
-                        "\"beforeSequence\":\"0\",\"fromTimeUnixMs\":\"0\",\"skipThreads\":false}");
+                        "\"beforeSequence\":\"0\",\"fromTimeUnixMs\":\"0\",\"skipThreads\":false,"
+                        "\"withoutPreviewImages\":false}");
     assert_snake(&read,
                  "{\"channel_id\":\"c\",\"after_sequence\":\"5\",\"limit\":4294967295,"
-                 "\"before_sequence\":\"0\",\"from_time_unix_ms\":\"0\",\"skip_threads\":false}");
+                 "\"before_sequence\":\"0\",\"from_time_unix_ms\":\"0\",\"skip_threads\":false,"
+                 "\"without_preview_images\":false}");
 
     Raftogram__V1__StoredMessage stored = RAFTOGRAM__V1__STORED_MESSAGE__INIT;
     stored.sequence = 7;

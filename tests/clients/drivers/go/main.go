@@ -45,11 +45,19 @@ type request struct {
 
 	Subject, URL                      string
 	Metadata                          map[string]string
+	DurationMs                        uint32
 	Presence, SharesReads, UnreadOnly bool
 
 	cancel       context.CancelFunc
 	steps        chan struct{}
 	subscription *raftogram.Subscription // guarded by mu
+}
+
+func titlesOf(previews []*raftogram.LinkPreview) (titles []string) {
+	for _, preview := range previews {
+		titles = append(titles, preview.Title)
+	}
+	return titles
 }
 
 type outgoing struct {
@@ -62,6 +70,7 @@ type outgoing struct {
 	Layout                          json.RawMessage
 	IsStreaming                     bool
 	Metadata                        map[string]string
+	LinkPreviews                    []*raftogram.LinkPreview
 	About, Step                     string
 	Buttons                         []struct{ ActionID, Label, Value, Style string }
 }
@@ -146,7 +155,7 @@ func describeMessage(m raftogram.Message) object {
 		"aboutThread": m.AboutThread, "layout": m.Layout, "isStreaming": m.Streaming, "isStreamEnd": m.StreamEnd,
 		"channel": m.Channel, "sequence": m.Sequence, "author": m.Author, "text": m.Text(), "id": m.ID,
 		"kind": m.Kind.String(), "target": m.Target, "isDeleted": m.Deleted, "files": files, "sender": m.Sender, "editor": m.Editor,
-		"isRewritten": m.Rewritten, "metadata": m.Metadata,
+		"isRewritten": m.Rewritten, "metadata": m.Metadata, "linkPreviews": titlesOf(m.LinkPreviews),
 		"isImported": m.Imported, "thread": m.Thread, "isThreadOnly": m.ThreadOnly, "mentioned": append([]string{}, m.Mentioned.GetUserIds()...),
 	}
 }

@@ -105,7 +105,8 @@ func (r *request) run(ctx context.Context, c *raftogram.Client) (any, error) {
 			return nil, err
 		}
 		defer content.Close()
-		file, err := c.Upload(ctx, r.Channel, r.Name, r.ContentType, content)
+		described := raftogram.NewFile{Channel: r.Channel, Name: r.Name, ContentType: r.ContentType, DurationMs: r.DurationMs}
+		file, err := c.UploadWith(ctx, described, content)
 		return object{"id": file.GetFileId(), "size": file.GetSize(), "sha256": file.GetSha256()}, err
 	case "download":
 		content, err := os.Create(r.Path)
@@ -232,7 +233,7 @@ func (r *request) send(ctx context.Context, c *raftogram.Client) []object {
 			Kind: raftogram.Kind(pb.MessageKind_value[m.Kind]), Target: m.Target, FileIDs: m.Files,
 			Mentioned: mentioned, InThread: m.InThread, AlsoInChannel: m.AlsoInChannel,
 			Buttons: m.buttons(), AboutChannel: m.About, Layout: string(m.Layout), Streaming: m.IsStreaming,
-			ErasesEarlier: m.ErasesEarlier, Metadata: m.Metadata,
+			ErasesEarlier: m.ErasesEarlier, Metadata: m.Metadata, LinkPreviews: m.LinkPreviews,
 		}))
 	}
 	results := []object{}

@@ -57,6 +57,7 @@ const messageOf = (channel, message) => ({
   isStreaming: message.isStreaming,
   isStreamEnd: message.isStreamEnd,
   metadata: message.metadata,
+  linkPreviews: message.linkPreviews?.map((/** @type {{title: string}} */ { title }) => title),
 });
 
 /** @param {import('raftogram').User} user */
@@ -331,9 +332,9 @@ const OPS = {
   addMembers: (client, { channel, users }, options) => client.addMembers(channel, users, options),
   removeMember: (client, { channel, user }, options) => client.removeMember(channel, user, options),
   members: (client, { channel }, options) => list(client.members(channel, options), ({ userId }) => userId),
-  async upload(client, { channel, name, contentType, path }, options) {
+  async upload(client, { channel, name, contentType, durationMs, path }, options) {
     const { fileId, size, sha256 } = await client.upload(
-      { channelId: channel, name, contentType, data: readFileSync(path) },
+      { channelId: channel, name, contentType, durationMs, data: readFileSync(path) },
       options,
     );
     return { id: fileId, size: Number(size), sha256 };

@@ -106,6 +106,7 @@ def describe(message: raftogram.Message) -> Json:
         "isStreaming": message.is_streaming,
         "isStreamEnd": message.is_stream_end,
         "metadata": message.metadata or None,
+        "linkPreviews": [preview.title for preview in message.link_previews] or None,
     }
 
 
@@ -181,6 +182,7 @@ async def send(client: Client, messages: list[Json], timeout: float | None) -> l
             "layout": message.get("layout", ""),
             "is_streaming": message.get("isStreaming", False),
             "metadata": message.get("metadata"),
+            "link_previews": [raftogram.LinkPreview(**preview) for preview in message.get("linkPreviews", ())],
             "timeout": timeout,
         }
         for message in messages
@@ -425,6 +427,7 @@ async def perform(request: Json) -> object:
             return [member.user_id for member in await collect(client.members(channel, timeout=timeout))]
         case "upload":
             options = {"name": request.get("name", ""), "content_type": request.get("contentType", "")}
+            options["duration_ms"] = request.get("durationMs", 0)
             file = await call(client.upload, channel, request["path"], **options)
             return {"id": file.file_id, "size": file.size, "sha256": file.sha256}
         case "download":
