@@ -286,7 +286,8 @@ function checkNodes(text, nodes) {
     assert.equal(sharedHost ?? host, host, JSON.stringify(text));
     sharedHost = children.at(-1).name === 'bdi' ? host : null;
     if (sharedHost) continue;
-    const said = textOf(children.slice(-1)); // the address, or the host after a label
+    const isShortened = children[1]?.attributes?.class === 'link-middle';
+    const said = isShortened ? children[0] : textOf(children.slice(-1)); // the address or its start, or the host after a label
     assert.equal(new URL(/^https?:/i.test(said) ? said : `http://${said}`).hostname, new URL(attributes.href).hostname, JSON.stringify(text));
   }
   assert.equal(sharedHost, null, JSON.stringify(text));
