@@ -40,12 +40,15 @@ static bool has_url(struct bytes text, struct bytes url)
     return false;
 }
 
+static bool is_kept(const Raftogram__V1__LinkPreview *preview)
+{
+    return preview->omission_case == RAFTOGRAM__V1__LINK_PREVIEW__OMISSION_HAS_IMAGE &&
+           preview->has_image && preview->image.len == 0;
+}
+
 static struct link_card card_of(const Raftogram__V1__LinkPreview *preview)
 {
-    const bool has_image =
-        preview->omission_case == RAFTOGRAM__V1__LINK_PREVIEW__OMISSION_HAS_IMAGE &&
-        preview->has_image;
-    if (has_image && preview->image.len == 0) {
+    if (is_kept(preview)) {
         return (struct link_card){preview->url, "", "", "", .is_reference = true};
     }
     return (struct link_card){preview->url, preview->title, preview->description,
@@ -59,7 +62,7 @@ struct problem {
     const char *rest;
 };
 
-static struct problem encode(const struct given_cards *given, struct buf *out)
+static struct problem encode(const struct given_cards *given, bool skips_strays, struct buf *out)
 {
     buf_reset(out);
     if (given->count > LINK_CARDS_MAX) {
@@ -74,6 +77,9 @@ static struct problem encode(const struct given_cards *given, struct buf *out)
             return (struct problem){error, ""};
         }
         if (!has_url(given->text, url) && !has_url(given->layout, url)) {
+            if (skips_strays) {
+                continue;
+            }
             return (struct problem){"link_previews: url must be a whole URL in the text", ""};
         }
         if (link_cards_find(buf_bytes(out), card.url, &twin)) {
@@ -90,7 +96,7 @@ static struct problem encode(const struct given_cards *given, struct buf *out)
 
 bool given_cards_prepare(struct work *work, const struct given_cards *given, struct buf *out)
 {
-    const struct problem problem = encode(given, out);
+    const struct problem problem = encode(given, false, out);
     if (problem.start != NULL) {
         return work_fail(work, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "%s%s", problem.start,
                          problem.rest);
@@ -104,5 +110,31 @@ bool given_cards_prepare(struct work *work, const struct given_cards *given, str
 
 bool given_cards_read(const struct given_cards *given, struct buf *out)
 {
-    return encode(given, out).start == NULL;
+    return encode(given, true, out).start == NULL;
+}
+
+/* ---- previews that edits keep ---- */
+
+constexpr uint32_t KEPT_ROWS = LINK_CARD_IMAGE_BYTES_MAX / COST_ROW_BYTES;
+constexpr uint32_t BATCH_KEPT_MAX = DISPATCH_BATCH_BYTES_MAX / LINK_CARD_IMAGE_BYTES_MAX;
+
+uint32_t given_cards_expect_rows(const Raftogram__V1__SendMessageRequest *message)
+{
+    uint32_t rows = 0;
+    for (size_t i = 0; i < message->n_link_previews; i++) {
+        rows += is_kept(message->link_previews[i]) ? KEPT_ROWS : 0;
+    }
+    return rows;
+}
+
+bool given_cards_check_batch(struct work *work, const Raftogram__V1__SendMessagesRequest *batch)
+{
+    uint32_t rows = 0;
+    for (size_t i = 0; i < batch->n_messages; i++) {
+        rows += given_cards_expect_rows(batch->messages[i]);
+    }
+    work->expected_rows += rows;
+    return rows <= BATCH_KEPT_MAX * KEPT_ROWS ||
+           work_fail(work, DISPATCH_INVALID_ARGUMENT, DISPATCH_BATCH_TOO_LARGE,
+                     "a batch may keep at most %u link previews with has_image", BATCH_KEPT_MAX);
 }
