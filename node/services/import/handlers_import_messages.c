@@ -11,7 +11,7 @@
 #include "dispatch/login/account_fields.h"
 #include "raftogram/v1/import.pb-c.h"
 #include "services/accounts/accounts.h"
-#include "services/link_previews/given_cards.h"
+#include "services/link_previews/link_previews.h"
 
 #include <string.h>
 

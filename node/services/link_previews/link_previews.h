@@ -2,6 +2,8 @@
 #ifndef RAFTOGRAM_SERVICES_LINK_PREVIEWS_H
 #define RAFTOGRAM_SERVICES_LINK_PREVIEWS_H
 
+#include "services/link_previews/given_cards.h"
+
 struct dispatch;
 struct outbound_targets;
 
