@@ -12,7 +12,7 @@ TOO_MANY_(ADDITIONS|GROUPS|SCHEDULED|GUEST_CHANNELS|EDITS)|SCHEDULED_NOT_FOUND|G
 SEARCH_DISABLED|HOST_NOT_ALLOWED|SECOND_FACTOR_REQUIRED|PASSWORDS_DISABLED|OTHER_NAME|MESSAGE_CHANGED")
 set(SHARED_SHEETS style messages/timeline compose/compose files/files apps/apps people/people lib/dialogs)
 # These occur in the chat's scripts, but it shows no element of such a class or id.
-set(UNSTYLED_WORDS "app|channel|check|direct-note|divider-new|field|file-box|levels|mentions|poll|unread|versions|thread-(count|last)")
+set(UNSTYLED_WORDS "app|channel|check|direct-note|divider-new|field|file-box|has-player|levels|mentions|poll|unread|versions|thread-(count|last)")
 set(SCOPED_GLOBALS "BroadcastChannel, HTMLElement, customElements, document, navigator, setInterval, setTimeout, window")
 
 # The characters that a list of CMake cannot hold.

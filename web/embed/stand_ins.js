@@ -82,7 +82,7 @@ export const button = (label, onclick, className = 'button') =>
 // Text files and PDFs are downloaded. A voice message plays in a dialog, and none is recorded.
 export const documentKind = () => undefined;
 export const documentCard = null;
-export const openDocument = null;
+export const openAction = null;
 export const closeDocument = () => {};
 export const voicePlayer = null;
 export const recordButton = () => make('button');

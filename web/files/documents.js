@@ -37,6 +37,16 @@ export const openDocument = (file, blob) =>
     viewer.openDocumentViewer(file, blob);
   });
 
+/** @type {(file: StoredFile, blob: Blob, closeDialog: () => void) => HTMLElement} For the dialog of a link. */
+export function openAction(file, blob, closeDialog) {
+  const button = make('button', { type: 'button', class: 'button' }, t('Open|verb'));
+  button.addEventListener('click', () => {
+    closeDialog();
+    openDocument(file, blob);
+  });
+  return make('li', {}, button);
+}
+
 /** @param {(fileId: string) => boolean} isMeant */
 export const closeDocument = (isMeant) => viewer?.closeDocumentViewer(isMeant);
 

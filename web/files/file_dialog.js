@@ -4,7 +4,7 @@ import { openDialog } from '../lib/dialog.js';
 import { make, part, setText } from '../lib/dom.js';
 import { byteCount } from '../lib/format.js';
 import { button } from '../lib/forms.js';
-import { documentKind, openDocument } from './documents.js';
+import { documentKind, openAction } from './documents.js';
 import { saveBlob } from './file_saves.js';
 import { explainFileError, fileNameElement, plainName } from './file_words.js';
 import { chooseGround, isTall, openImage } from './image_cache.js';
@@ -89,11 +89,7 @@ class FileDialog {
     if (isUnknown(file)) await recognize(file.fileId, blob);
     const kind = playerOf(file);
     if (documentKind(file)) {
-      const open = () => {
-        this.close();
-        openDocument(/** @type {any} */ (file), blob);
-      };
-      this.#actions.prepend(make('li', {}, button(t('Open|verb'), open)));
+      this.#actions.prepend(openAction(/** @type {any} */ (file), blob, () => this.close()));
     } else if (kind) {
       this.#url = URL.createObjectURL(playable(file, blob));
       this.#play(kind, blob, plainName(file.name));

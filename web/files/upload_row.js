@@ -59,7 +59,7 @@ export class UploadRow {
     /** @type {HTMLElement} */
     this.element = make(
       'li',
-      { class: 'upload' },
+      { class: player ? 'upload has-player' : 'upload' },
       player || this.#picture,
       make('span', { class: 'file-text' }, fileNameElement(name), this.#facts, this.#progress),
       this.#save,

@@ -48,7 +48,13 @@ export class UploadTray {
   /** @type {import('../voice/recorder.js').Recorder | null} */
   #recorder = null;
   /** @type {HTMLButtonElement} */
-  recordButton = recordButton(({ Recorder }) => this.#record(Recorder));
+  recordButton = recordButton(({ recordInto }) => {
+    const place = this.#place;
+    this.#say(this.#obstacle);
+    if (!place || this.#obstacle || this.#recorder?.isOpen) return;
+    const isHere = () => isSamePlace(place, this.#place);
+    this.#recorder = recordInto(this.#files, place, this.#field, { isHere, tell: (words) => this.#say(words) });
+  });
 
   /** @type {HTMLElement} */
   element = make('div', { class: 'upload-tray', id: 'upload-tray', hidden: '' }, this.#list, this.#note);
@@ -150,26 +156,6 @@ export class UploadTray {
     if (!this.#place || this.#obstacle) return;
     this.add(this.#place, files);
     this.#field.focus();
-  }
-
-  /** @param {typeof import('../voice/recorder.js').Recorder} Recorder */
-  #record(Recorder) {
-    const place = this.#place;
-    const { subject } = this.#files;
-    this.#say(this.#obstacle);
-    if (!place || this.#obstacle || this.#recorder) return;
-    this.#recorder = new Recorder({
-      tell: (words) => this.#say(words),
-      onClose: () => (this.#recorder = null),
-      // It may exceed the number of files that a message can have: check() says so, and nothing is lost.
-      onRecorded: (file, ending) => {
-        if (subject !== this.#files.subject) return; // the user has logged out
-        this.#files.add(place, file);
-        if (ending === 'send')
-          queueMicrotask(() => isSamePlace(place, this.#place) && this.#field.closest('form')?.requestSubmit());
-      },
-    });
-    this.#recorder.start(this.#field);
   }
 
   /**

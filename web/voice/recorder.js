@@ -9,7 +9,6 @@ import { t } from '../languages/translate.js';
  * @typedef {object} Host
  * @property {(file: File, ending: Ending) => unknown} onRecorded the file has `durationMs`
  * @property {(words: string) => void} tell
- * @property {() => void} onClose
  */
 
 const DURATION_MS_MAX = 5 * 60 * 1000;
@@ -59,6 +58,10 @@ export class Recorder {
     this.#host = host;
   }
 
+  get isOpen() {
+    return !this.#closing.signal.aborted;
+  }
+
   /** @param {HTMLElement} field of the message box, below which the bar is shown */
   async start(field) {
     field.after(this.#element);
@@ -96,7 +99,6 @@ export class Recorder {
     clearInterval(this.#timer);
     if (this.#recorder?.state === 'recording') this.#recorder.stop();
     this.#releaseMicrophone();
-    this.#host.onClose();
   }
 
   #releaseMicrophone() {
@@ -164,4 +166,25 @@ export class Recorder {
     button.addEventListener('click', () => this.end(ending));
     return button;
   }
+}
+
+/**
+ * Starts a recording for a draft. It is added even if the draft has too many files, so that it is never lost.
+ * @param {import('../compose/unsent_files.js').UnsentFiles} files
+ * @param {import('../files/upload_tray.js').Place} place
+ * @param {HTMLElement} field of the message box
+ * @param {{isHere: () => boolean, tell: Host['tell']}} box `isHere`: it still shows that draft
+ */
+export function recordInto(files, place, field, { isHere, tell }) {
+  const { subject } = files;
+  const recorder = new Recorder({
+    tell,
+    onRecorded(file, ending) {
+      if (subject !== files.subject) return; // the user has logged out
+      files.add(place, file);
+      if (ending === 'send') queueMicrotask(() => isHere() && field.closest('form')?.requestSubmit());
+    },
+  });
+  recorder.start(field);
+  return recorder;
 }
