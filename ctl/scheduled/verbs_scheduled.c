@@ -22,12 +22,12 @@
 #include <string.h>
 
 #define ID_RANDOM_BYTES 16
-#define WHEN_HELP                                                                           \
-    "  WHEN        a duration from now (90m, 3d, 2w), or a time (2027-03-01T09:00+01:00)\n" \
-    "              within a year. Without an offset it is UTC.\n"                           \
-    "  TEXT        the text; - reads it from stdin\n"                                       \
-    "  -every DAYS -zone ZONE\n" \
-    "              repeats it on these days, at the time that WHEN is in this zone. DAYS is\n" \
+#define WHEN_HELP                                                                               \
+    "  WHEN        a duration from now (90m, 3d, 2w), or a time (2027-03-01T09:00+01:00)\n"     \
+    "              within a year. Without an offset it is UTC.\n"                               \
+    "  TEXT        the text; - reads it from stdin\n"                                           \
+    "  -every DAYS -zone ZONE\n"                                                                \
+    "              repeats it on these days, at the time that WHEN is in this zone. DAYS is\n"  \
     "              day, weekdays such as mon-fri or mon,thu, or a day of the month: 1 to 31.\n" \
     "  -id ID      the client message id (default: random); a repeat returns the first result\n"
 
@@ -232,18 +232,20 @@ static int run_schedule(struct cluster *cluster, const struct arguments *argumen
 const struct verb verb_schedule = {
     .name = "schedule",
     .synopsis = "CHANNEL WHEN [TEXT|-] [-file FILE]... [-name NAME] [-id ID] [-thread N] "
- "[-every DAYS -zone ZONE]",
+                "[-every DAYS -zone ZONE]",
     .summary = "Sends a message later",
-    .help = WHEN_HELP "  -file FILE, -name NAME, -thread N, -also-in-channel  as for send\n"
-                      "\n"
-                      "It needs an account. scheduled lists and cancels what waits.\n"
-                      "\n"
-                      "Examples:\n"
-                      "  raftogramctl schedule general 2h \"The numbers\" -file q3.pdf\n"
- "  raftogramctl schedule general 3d Stand-up -every mon-fri -zone Europe/Berlin\n",
+    .help = WHEN_HELP
+    "  -file FILE, -name NAME, -thread N, -also-in-channel  as for send\n"
+    "\n"
+    "It needs an account. scheduled lists and cancels what waits.\n"
+    "\n"
+    "Examples:\n"
+    "  raftogramctl schedule general 2h \"The numbers\" -file q3.pdf\n"
+    "  raftogramctl schedule general 3d Stand-up -every mon-fri -zone Europe/Berlin\n",
     .operands_min = 2,
     .operands_max = 3,
-    .options = OPTION(ID) | OPTION(FILE) | OPTION(NAME) | OPTION(THREAD) | OPTION(ALSO_IN_CHANNEL) | OPTION(EVERY) | OPTION(ZONE),
+    .options = OPTION(ID) | OPTION(FILE) | OPTION(NAME) | OPTION(THREAD) | OPTION(ALSO_IN_CHANNEL) |
+               OPTION(EVERY) | OPTION(ZONE),
     .is_of_channel = true,
     .first_operand = "channel",
     .run = run_schedule,

@@ -81,11 +81,14 @@ static int run_search(struct cluster *cluster, const struct arguments *arguments
     const bool has_file = (arguments->options & OPTION(HAS_FILE)) != 0;
     const bool has_link = (arguments->options & OPTION(HAS_LINK)) != 0;
     const bool in_thread = (arguments->options & OPTION(IN_THREAD)) != 0;
-    const bool has_filter = has_file || has_link || in_thread || field_of_text(arguments->with_user)[0] != '\0' || field_of_text(arguments->author)[0] != '\0' ||
+    const bool has_filter = has_file || has_link || in_thread ||
+                            field_of_text(arguments->with_user)[0] != '\0' ||
+                            field_of_text(arguments->author)[0] != '\0' ||
                             field_of_text(arguments->file_type)[0] != '\0';
     if (arguments->operand_count == 0 && !has_filter) {
-        complain("search needs a word, -author, -has-file, -has-link or -file-type, or else -in-thread or "
-"-with-user");
+        complain("search needs a word, -author, -has-file, -has-link or -file-type, or else "
+                 "-in-thread or "
+                 "-with-user");
         return EXIT_USAGE;
     }
     SCOPED(buf) query = {};
@@ -159,7 +162,8 @@ const struct verb verb_search = {
     .operands_max = ARGUMENTS_OPERANDS_MAX,
     .options = OPTION(CHANNEL) | OPTION(AUTHOR) | OPTION(SINCE) | OPTION(BEFORE) | OPTION(LIMIT) |
                OPTION(ALL) | OPTION(PAGE) | OPTION(MATCH_FORMS) | OPTION(WITHOUT) |
-               OPTION(HAS_FILE) | OPTION(HAS_LINK) | OPTION(FILE_TYPE) | OPTION(IN_THREAD) | OPTION(WITH_USER),
+               OPTION(HAS_FILE) | OPTION(HAS_LINK) | OPTION(FILE_TYPE) | OPTION(IN_THREAD) |
+               OPTION(WITH_USER),
     .single_options = OPTION(AUTHOR),
     .exclusive = {OPTION(LIMIT) | OPTION(ALL)},
     .run = run_search,

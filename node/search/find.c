@@ -154,8 +154,7 @@ static int add_candidate(struct scan *scan, const struct document *document)
     }
     const struct search_place place = {document->timestamp_ms, view->key.number,
                                        document->sequence};
-    if (view_shows(view, place.sequence) &&
-        compare_places(&place, &finding->position) > 0) {
+    if (view_shows(view, place.sequence) && compare_places(&place, &finding->position) > 0) {
         finding->candidates[finding->count++] = (struct candidate){place, view};
     }
     /* The first ones are mostly the newest, and then no other channel has to be looked up. */
@@ -437,7 +436,8 @@ static int prepare(struct finding *finding)
     struct channels *channels = &finding->search->channels;
     struct buf *expression = &finding->expression;
     const bool has_filter = request->author_id.size > 0 || request->has_file || request->has_link ||
-                            request->file_type.size > 0 || request->in_thread || request->with_user_id.size > 0;
+                            request->file_type.size > 0 || request->in_thread ||
+                            request->with_user_id.size > 0;
     const bool wants_all = request->query.size == 0 && has_filter;
     const struct bytes languages =
         request->matches_forms ? buf_bytes(&finding->search->languages) : (struct bytes){0};

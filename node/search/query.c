@@ -230,7 +230,7 @@ static int add_parts(struct query *query, struct bytes text)
             }
             const bool has_star = data[end - 1] == '*';
             rc = take_part(&parser, (struct bytes){data + at + 1, end - at - 1 - has_star}, true,
-                          has_star);
+                           has_star);
             at = (size_t)(close - data) + 1;
             continue;
         }
@@ -239,7 +239,7 @@ static int add_parts(struct query *query, struct bytes text)
             end++;
         }
         rc = take_part(&parser, (struct bytes){data + at, end - at}, false,
-                      end < text.size && data[end] == '*');
+                       end < text.size && data[end] == '*');
         at = end;
     }
     return rc == 0 && parser.follows_or ? add_part(query, bytes_of_text("OR"), false, false) : rc;

@@ -77,10 +77,10 @@ struct search_request {
     bool in_thread; /* this and with_user_id: see threads.h */
     bool wants_count;
     struct bytes with_user_id; /* empty: anybody */
-    struct bytes file_type;  /* see filters.h; empty: any, or none */
-    struct bytes channel_id; /* as it is stored; empty: all channels */
-    struct bytes author_id;  /* empty: anybody */
-    int64_t before_ms;       /* both are exclusive; 0: no limit */
+    struct bytes file_type;    /* see filters.h; empty: any, or none */
+    struct bytes channel_id;   /* as it is stored; empty: all channels */
+    struct bytes author_id;    /* empty: anybody */
+    int64_t before_ms;         /* both are exclusive; 0: no limit */
     int64_t after_ms;
     const struct search_place *after; /* where the last page ended; may be NULL */
     size_t limit;

@@ -42,9 +42,9 @@ static int read_thread(struct reading *reading)
     struct chat *chat = reading->threads->chat;
     struct thread_facts *facts = &reading->facts;
     const struct bytes person = reading->threads->request->with_user_id;
-    int rc = chat_walk_records(chat, NULL,
-                               RECORD_PREFIX(thread_reply_record, life_of(facts->view), facts->root),
-                               THREAD_SCANNED_MAX, take_reply, reading);
+    int rc = chat_walk_records(
+        chat, NULL, RECORD_PREFIX(thread_reply_record, life_of(facts->view), facts->root),
+        THREAD_SCANNED_MAX, take_reply, reading);
     if (rc != 0 || !facts->has_replies || !view_shows(facts->view, facts->root)) {
         return rc == ERR_CLOSED ? 0 : rc;
     }
@@ -96,9 +96,8 @@ int threads_check(struct threads *threads, const struct view *view, const struct
     struct thread_facts direct = {0};
     struct thread_facts thread;
     bool needs_person = request->with_user_id.size > 0;
-    int rc = needs_person && view->is_own_direct
-                 ? find_facts(threads, view, 0, cost_bytes, &direct)
-                 : 0;
+    int rc =
+        needs_person && view->is_own_direct ? find_facts(threads, view, 0, cost_bytes, &direct) : 0;
     needs_person &= !direct.has_person;
     const bool is_reply = message->thread_sequence != 0;
     if (rc != 0 || (!needs_person && (!request->in_thread || is_reply))) {

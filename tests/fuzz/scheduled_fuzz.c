@@ -92,11 +92,12 @@ static struct command schedule(const struct draw *draw)
 static struct command send_all(const struct draw *draw)
 {
     const uint64_t nexts[] = {time_of(draw->index) + SCHEDULED_DAY_MS, time_of(draw->index), 0,
- UINT64_MAX};
+                              UINT64_MAX};
     for (uint64_t id = 1; id < draw->index; id++) {
         due_list_add(draw->value,
                      &(struct due_item){draw->subject, id, draw->index - 1 - draw->how % 2,
-                                        .claims.is_forbidden = id % 8 == draw->how / 16, .next_ms = PICK(nexts, draw->how / 2)});
+                                        .claims.is_forbidden = id % 8 == draw->how / 16,
+                                        .next_ms = PICK(nexts, draw->how / 2)});
     }
     return (struct command){.kind = COMMAND_SEND_DUE, .value = buf_bytes(draw->value)};
 }

@@ -69,7 +69,18 @@ export class Panel {
    * @param {() => void} [options.onReturn] it had stepped aside
    * @param {(isWide: boolean) => void} [options.onWidth]
    */
-  constructor({ name, id = `${name}-panel`, kind, title, subtitle, actions = [], content, onDismiss, onReturn, onWidth }) {
+  constructor({
+    name,
+    id = `${name}-panel`,
+    kind,
+    title,
+    subtitle,
+    actions = [],
+    content,
+    onDismiss,
+    onReturn,
+    onWidth,
+  }) {
     this.kind = kind;
     this.dismiss = onDismiss ?? (() => this.close());
     this.#onReturn = onReturn;

@@ -51,14 +51,18 @@ export function channelReminder({ parts: { attention, channels }, list }, channe
     const text = wellFormed(outgoing(withEmoji(typed.trim())));
     if (!text) throw new Error(t('Enter a text.'));
     const channel = channels.get(channelId);
-    if (attention.asksAboutEveryone(channel) && !(await isEveryoneAgreed(text, channel?.joinedCount ?? 0, ''))) return false;
+    if (attention.asksAboutEveryone(channel) && !(await isEveryoneAgreed(text, channel?.joinedCount ?? 0, '')))
+      return false;
     const { content } = await held('ScheduleMessage', () => addressed(text));
     const request = JSON.stringify([text, unixMs, repeat]);
     if (last.request !== request) last = { request, id: newClientMessageId() };
     const message = { channelId, authorId: tab.name, text, ...content, clientMessageId: last.id };
     await list.store({ message, isReminder: false, repeat }, unixMs);
     return sentences(
-      t('Your message will be sent to {channel} on {date}.', { channel: channels.nameOf(channelId), date: fullText(unixMs) }),
+      t('Your message will be sent to {channel} on {date}.', {
+        channel: channels.nameOf(channelId),
+        date: fullText(unixMs),
+      }),
       repeat && repeatText(repeat),
     );
   };

@@ -44,7 +44,9 @@ export function startScheduled(all) {
     tab.timeOriginMs = Number(unixMs) - performance.now();
   });
   part('later-button').addEventListener('click', () =>
-    composer.submit((/** @type {number} */ unixMs, /** @type {boolean} */ hasFiles) => withScheduler((loaded) => loaded.askSendTime(unixMs, hasFiles))),
+    composer.submit((/** @type {number} */ unixMs, /** @type {boolean} */ hasFiles) =>
+      withScheduler((loaded) => loaded.askSendTime(unixMs, hasFiles)),
+    ),
   );
   follow(() => {
     part('later-button').hidden = !attention.isOn;

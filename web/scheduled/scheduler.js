@@ -109,7 +109,11 @@ export class Scheduler {
         ? [make('p', { class: 'part-note' }, t('If it is to repeat, choose that under “Repeat”.'))]
         : [];
     const labels = channelId
-      ? { title: t('Schedule for later'), submit: t('Schedule|verb'), label: t('Your message in {channel}', { channel: channels.nameOf(channelId) }) }
+      ? {
+          title: t('Schedule for later'),
+          submit: t('Schedule|verb'),
+          label: t('Your message in {channel}', { channel: channels.nameOf(channelId) }),
+        }
       : { title: t('Remind me'), submit: t('Set reminder'), label: t('About|what a reminder is about') };
     return askTime(client, { ...labels, unixMs, repeat, box, notes }, (when) => save(box.value, when));
   }

@@ -7,7 +7,8 @@ import { commaList, t } from '../languages/translate.js';
 /** @typedef {import('./search_controls.js').Parts} Parts */
 
 // The filter, and up to ten words that may be a name.
-const UNQUOTED_NAME = /(?=from|with)(?<=^(?:[^"]*"[^"]*")*(?:[^"]* )?)(from[:：] *|with[:：])([^ ":：]+(?: +[^ ":：]+){1,9})(?= |$)/giu;
+const UNQUOTED_NAME =
+  /(?=from|with)(?<=^(?:[^"]*"[^"]*")*(?:[^"]* )?)(from[:：] *|with[:：])([^ ":：]+(?: +[^ ":：]+){1,9})(?= |$)/giu;
 const CANDIDATES_MAX = 100;
 
 /** @type {(a: string, b: string) => boolean} */

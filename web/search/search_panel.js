@@ -169,7 +169,8 @@ export class SearchPanel {
 
   async #params() {
     const typed = parseQuery(await withWholeName(wellFormed(this.words)));
-    const wantsAll = typed.query === '' && (typed.from || typed.has || typed.link || typed.type || typed.is || typed.with);
+    const wantsAll =
+      typed.query === '' && (typed.from || typed.has || typed.link || typed.type || typed.is || typed.with);
     if (!wantsAll && phrasesOf(typed.query).length === 0) throw new QueryError(t('Add a word to search for.'));
     const hasLongWords = [typed.query, typed.excluded].some((words) => byteLength(words) > QUERY_BYTES_MAX);
     if (hasLongWords || byteLength(typed.type) > TYPE_BYTES_MAX) {

@@ -37,7 +37,9 @@ export function parseQuery(typed) {
   const query = simplified(typed).replace(FILTER_OR_PHRASE, (whole, minus, key, quoted, bare, excluded, at, all) => {
     if (!key && !excluded) return whole;
     if (/(?:^| )OR +$/.test(all.slice(0, at)) || /^ +OR(?: |$)/.test(all.slice(at + whole.length)))
-      throw new QueryError(t('OR joins words and phrases, but not filters or words with a minus.|"OR" is typed in English'));
+      throw new QueryError(
+        t('OR joins words and phrases, but not filters or words with a minus.|"OR" is typed in English'),
+      );
     if (excluded) {
       filters.excluded = `${filters.excluded ?? ''} ${excluded === 'OR' ? 'or' : excluded}`.trim();
       return '';

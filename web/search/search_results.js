@@ -141,7 +141,9 @@ export class SearchResults {
     );
     try {
       for (let pages = 1; pages <= EMPTY_PAGES_MAX; pages += 1) {
-        const found = await whenConnected(this.#status, () => this.#search({ limit: PAGE, withCount: !this.#next }, this.#next));
+        const found = await whenConnected(this.#status, () =>
+          this.#search({ limit: PAGE, withCount: !this.#next }, this.#next),
+        );
         // Another of the searches may have many more pages without a hit.
         if (pages === EMPTY_PAGES_MAX) found.hits.push(...(found.next?.held.splice(0) ?? []));
         await this.#channels.learn(found.hits.map(({ channelId }) => channelId));
@@ -185,7 +187,8 @@ export class SearchResults {
     const hasMore = this.#next !== undefined;
     if (count === 0) return hasMore || this.#isPartial ? t('No messages found so far.') : t('No messages found.');
     if (hasMore && this.#total > HITS_MAX) return t('{count}+ messages.', { count: numberText(HITS_MAX) });
-    if (hasMore && this.#total <= count) return tn('The newest {count} message.', 'The newest {count} messages.', count);
+    if (hasMore && this.#total <= count)
+      return tn('The newest {count} message.', 'The newest {count} messages.', count);
     return tn('{count} message.', '{count} messages.', hasMore ? this.#total : count);
   }
 

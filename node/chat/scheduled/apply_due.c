@@ -1,9 +1,9 @@
 /* Sends the scheduled messages that the leader has found due. Each is stored and removed, or fails,
  * or is left for a later command, whatever becomes of the others. */
 #include "base/errors.h"
-#include "chat/link_previews/apply_cards.h"
 #include "chat/accounts/apply_accounts.h"
 #include "chat/channels/apply_access.h"
+#include "chat/link_previews/apply_cards.h"
 #include "chat/make_private/apply_former_ids.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"

@@ -4,10 +4,10 @@
 #include "base/errors.h"
 #include "chat/channels/apply_access.h"
 #include "chat/files/apply_files.h"
-#include "chat/messages/apply_kinds.h"
-#include "chat/messages/apply_send.h"
 #include "chat/link_previews/apply_cards.h"
 #include "chat/link_previews/cards.h"
+#include "chat/messages/apply_kinds.h"
+#include "chat/messages/apply_send.h"
 #include "chat/metadata/metadata.h"
 
 #include <string.h>
@@ -122,7 +122,9 @@ static enum command_outcome add(struct step *step)
     }
     added->cluster_id = (struct bytes){records->chat->applier.working.cluster_id, CLUSTER_ID_BYTES};
     added->credential = find_credential(step);
-    added->weight = 1 + (content->payload.size + content->extras.size + content->link_previews.size) / WEIGHT_BYTES +
+    added->weight = 1 +
+                    (content->payload.size + content->extras.size + content->link_previews.size) /
+                        WEIGHT_BYTES +
                     added->file_ids.size / FILE_ID_BYTES;
     struct overlay_channel *channel = NULL;
     enum command_outcome outcome = COMMAND_OK;

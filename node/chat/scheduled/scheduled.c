@@ -153,9 +153,8 @@ size_t due_list_decode(struct bytes list, struct due_item out[DUE_ITEMS_MAX])
     size_t count = 0;
     for (struct bytes item; bytes_reader_left(&reader) > 0; count++) {
         if (count == DUE_ITEMS_MAX || command_take_sized(&reader, DUE_ITEM_BYTES_MAX, &item) != 0 ||
-            !decode_item(item, &out[count]) ||
-            out[count].subject.size != ACCOUNT_KEY_BYTES || out[count].weight > UINT32_MAX ||
-            !are_claims(&out[count].claims)) {
+            !decode_item(item, &out[count]) || out[count].subject.size != ACCOUNT_KEY_BYTES ||
+            out[count].weight > UINT32_MAX || !are_claims(&out[count].claims)) {
             return 0;
         }
     }

@@ -27,7 +27,8 @@
 #define SCHEDULED_SEED_BYTES 16
 #define SCHEDULED_NO_TOKEN UINT64_MAX /* a password or a JWT */
 #define SCHEDULED_ZONE_BYTES_MAX 64
-/* Of a series. Its id needs space for a suffix, and the author's allowance pays for it only once. */
+/* Of a series. Its id needs space for a suffix, and the author's allowance pays for it only once.
+ */
 #define SERIES_CLIENT_ID_BYTES_MAX 200
 #define SERIES_PAYLOAD_BYTES_MAX (64u << 10)
 

@@ -111,9 +111,11 @@ static bool add_repeat(struct work *work, const Raftogram__V1__Repeat *repeat,
     if (error != NULL) {
         return work_refuse_field(work, "INVALID_FIELD", error);
     }
-    if (message->payload.size > SERIES_PAYLOAD_BYTES_MAX) {
+    if (message->payload.size + message->extras.size + message->link_previews.size >
+        SERIES_PAYLOAD_BYTES_MAX) {
         return work_refuse_field(work, "PAYLOAD_TOO_LARGE",
-                                 "a repeating message has at most 64 KiB");
+                                 "a repeating message has at most 64 KiB, with its layout, buttons "
+                                 "and link previews");
     }
     for (size_t i = 0; i < repeat->n_weekdays; i++) {
         added->weekdays |= 1u << (repeat->weekdays[i] - 1);
@@ -142,7 +144,8 @@ static bool add_repeat(struct work *work, const Raftogram__V1__Repeat *repeat,
 static bool prepare_addition(struct work *work, const struct command *message)
 {
     const Raftogram__V1__ScheduleMessageRequest *request = (const void *)work->call->request;
-    if (message->payload.size + message->extras.size + message->metadata.size + message->link_previews.size >
+    if (message->payload.size + message->extras.size + message->metadata.size +
+            message->link_previews.size >
         SCHEDULED_CONTENT_BYTES_MAX) {
         return work_refuse_field(work, "PAYLOAD_TOO_LARGE",
                                  "a scheduled message has at most 3064 KiB");

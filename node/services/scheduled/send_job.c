@@ -81,7 +81,8 @@ static int take_entry(void *context, struct bytes key, struct bytes value)
     return ++search->look_count == LOOKS_MAX || search->weight >= weight_max ? ERR_FULL : 0;
 }
 
-static int add_item(const struct job_step *step, struct due_item item, uint64_t now_ms, struct buf *list)
+static int add_item(const struct job_step *step, struct due_item item, uint64_t now_ms,
+                    struct buf *list)
 {
     SCOPED(buf) memory = {};
     struct scheduled scheduled;

@@ -10,7 +10,12 @@ const scene = office();
 const timeZone = 'Asia/Tokyo';
 const listed = async () => (await scene.ann.call('ListScheduled', {}, RETRY)).scheduled;
 const localOf = ({ sendUnixMs }) =>
-  new Date(Number(sendUnixMs)).toLocaleString('en-GB', { timeZone, weekday: 'short', hour: '2-digit', minute: '2-digit' });
+  new Date(Number(sendUnixMs)).toLocaleString('en-GB', {
+    timeZone,
+    weekday: 'short',
+    hour: '2-digit',
+    minute: '2-digit',
+  });
 afterEach(async () => {
   for (const { scheduledId } of await listed()) await scene.ann.call('CancelScheduled', { scheduledId }, RETRY);
 });

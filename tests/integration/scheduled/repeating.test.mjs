@@ -86,7 +86,7 @@ test('a failure or a revoked token stops it, and its author is told', async () =
   await bot.schedule('a', 'by a token', {}, { repeat: DAILY });
   await daily(channelId, 'archived');
   await world.pass(STEP_MS, boss);
-  await boss.call('ArchiveChannel', { channelId });
+  await boss.call('ArchiveChannel', { channelId, isArchived: true });
   const [{ tokenId }] = (await world.team.call(world.team.root, 'ListTokens', { userId: 'bot' })).tokens;
   await world.team.call(world.team.root, 'RevokeToken', { userId: 'bot', tokenId });
   await world.pass(DAY_MS, boss);

@@ -20,14 +20,16 @@ export class Scheduling {
     const self = new Scheduling();
     self.team = await Team.create({ auth: ROLES, ...options });
     self.cluster = self.team.cluster;
-    Object.assign(
-      self.team.operator,
-      bearer(self.team.issuer.token('operator', ['admin'], { exp: Math.floor((Date.now() + 100 * DAY_MS) / 1000) })),
-    );
+    self.#renewOperator();
     self.advance(0);
     await self.team.start();
     self.boss = await self.person('boss', ['boss']);
     return self;
+  }
+
+  #renewOperator() {
+    const [iat, exp] = [this.now, this.now + DAY_MS / 2].map((unixMs) => Math.floor(unixMs / 1000));
+    Object.assign(this.team.operator, bearer(this.team.issuer.token('operator', ['admin'], { iat, exp })));
   }
 
   get now() {
@@ -44,6 +46,7 @@ export class Scheduling {
   async restart(whileStopped) {
     await this.cluster.stopNode(0);
     await whileStopped();
+    this.#renewOperator();
     this.cluster.startAll();
     await this.cluster.leader();
     await this.cluster.ready(this.cluster.nodes[0]);

@@ -21,7 +21,11 @@ const search = (request, who = 'ann') =>
 const texts = async (...all) => (await search(...all)).hits.map(({ text }) => text).sort();
 
 before(async () => {
-  team = await Team.create({ size: 1, auth: '    talker: {conversations: [create]}\n', extra: 'search: {enabled: true}' });
+  team = await Team.create({
+    size: 1,
+    auth: '    talker: {conversations: [create]}\n',
+    extra: 'search: {enabled: true}',
+  });
   await team.start();
   for (const id of ['ann', 'bob', 'cat']) await team.join(id, ['member', 'talker']);
   await say('bob', 'a', 'alone');

@@ -191,10 +191,12 @@ static void follow_sending(struct model *model, const struct team_entry *entry)
         const enum state state =
             item->state == WAITING ? read_state(entry->reference, item, &send_ms) : item->state;
         const bool has_moved = send_ms != item->send_ms;
-        const bool is_late = item->life != 0 && item->send_ms + SCHEDULED_LATE_MS_MAX < model->now_ms;
+        const bool is_late =
+            item->life != 0 && item->send_ms + SCHEDULED_LATE_MS_MAX < model->now_ms;
         const bool is_sent =
             item->repeats ? has_moved && !is_late : item->state == WAITING && state == GONE;
-        expect(entry, (state == item->state && !has_moved) || item->send_ms <= model->now_ms, "is early");
+        expect(entry, (state == item->state && !has_moved) || item->send_ms <= model->now_ms,
+               "is early");
         expect(entry, !item->repeats || state == item->state || state == FAILED, "ends a series");
         expect(entry, (send_ms - item->send_ms) % SCHEDULED_DAY_MS == 0, "lets a series drift");
         expect(entry, item->stored_count <= is_sent, "stores a message that it must not");
@@ -237,8 +239,8 @@ static void compare(const void *context, const struct team_replica *replica)
     const struct model *model = context;
     for (const struct item *item = model->items; item < model->items + model->count; item++) {
         uint64_t send_ms = item->send_ms;
-        if (item->state != UNKNOWN &&
- (read_state(replica->chat, item, &send_ms) != item->state || send_ms != item->send_ms)) {
+        if (item->state != UNKNOWN && (read_state(replica->chat, item, &send_ms) != item->state ||
+                                       send_ms != item->send_ms)) {
             sim_violation(replica->sim, "scheduled message %llu on %s differs from the model",
                           (unsigned long long)item->id, replica->name);
         }

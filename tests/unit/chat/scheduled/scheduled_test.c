@@ -188,7 +188,8 @@ static void test_editing_a_series_whose_next_time_is_skipped_keeps_its_time_of_d
     DONE(&f, moving(change.removed_id, DUE_MS, NEXT_MS + GAP_MS));
     change.added.send_ms = NEXT_MS + GAP_MS;
     change.added.time_of_day_ms = DUE_MS + GAP_MS;
-    assert_int_equal(find_stored(&f, apply(&f, scheduling(change)).sequence).time_of_day_ms, DUE_MS);
+    assert_int_equal(find_stored(&f, apply(&f, scheduling(change)).sequence).time_of_day_ms,
+                     DUE_MS);
     fixture_close(&f);
 }
 
