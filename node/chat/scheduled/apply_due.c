@@ -12,7 +12,6 @@
 #include "chat/scheduled/failures.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 struct batch {
@@ -86,18 +85,15 @@ static struct overlay_channel *find_channel(struct record_access *records,
     return rc == 0 && apply_life_of(channel) == scheduled->life ? channel : NULL;
 }
 
-/* Returns "ID:SEND_MS", where the scheduled id stands in for a missing client_message_id. */
-static struct bytes name_occurrence(const struct scheduled *series, uint64_t id,
-                                    char out[static COMMAND_ID_BYTES_MAX])
+/* Appends "ID:SEND_MS", where the scheduled id stands in for a missing client_message_id. */
+static void name_occurrence(const struct scheduled *series, uint64_t id, struct buf *out)
 {
-    size_t size = series->client_message_id.size;
-    if (size > 0) {
-        memcpy(out, series->client_message_id.data, size);
+    if (series->client_message_id.size > 0) {
+        buf_append(out, series->client_message_id.data, series->client_message_id.size);
     } else {
-        size = (size_t)snprintf(out, COMMAND_ID_BYTES_MAX, "%016" PRIx64, id);
+        buf_printf(out, "%016" PRIx64, id);
     }
-    size += (size_t)snprintf(out + size, COMMAND_ID_BYTES_MAX - size, ":%" PRIu64, series->send_ms);
-    return (struct bytes){out, size};
+    buf_printf(out, ":%" PRIu64, series->send_ms);
 }
 
 /* Returns the failure, after which nothing has changed; empty if it is sent. */
@@ -111,9 +107,11 @@ static struct bytes send_to(struct batch *batch, struct overlay_channel *channel
     channel->pins++;
     RECORDS_GET(records, &content, scheduled_content_record, subject, item->id);
     struct command message = scheduled_message(scheduled, &content);
-    char client_id[COMMAND_ID_BYTES_MAX];
+    SCOPED(buf) client_id = {};
     if (scheduled_repeats(scheduled)) {
-        message.client_message_id = name_occurrence(scheduled, item->id, client_id);
+        name_occurrence(scheduled, item->id, &client_id);
+        records_fail(records, buf_failed(&client_id) ? ERR_NOMEM : 0);
+        message.client_message_id = buf_bytes(&client_id);
         scheduled_move(records, subject, item->id, *scheduled, item->next_ms);
     } else {
         scheduled_remove(records, subject, item->id, scheduled);
