@@ -13,11 +13,10 @@
  * cannot stand under a link to https://example.com.example.net. */
 static bool continues_url(const uint8_t *at, const uint8_t *end)
 {
-    static const char joining[] = "-.:?#&=+%@_";
     if (at == end) {
         return false;
     }
-    if (memchr(joining, *at, strlen(joining)) != NULL) {
+    if (*at != '\0' && strchr("-.:?#&=+%@_", *at) != NULL) {
         return at + 1 < end && isalnum(at[1]);
     }
     return isalnum(*at) || *at == '/';

@@ -16,7 +16,15 @@ struct work;
 /* In prepare(): replaces `out` with their stored form (chat/link_previews/cards.h). False: the call
  * has been ended. */
 bool given_cards_prepare(struct work *work, const struct given_cards *given, struct buf *out);
-/* The same without a call. False: they are invalid. The caller checks buf_failed(). */
+/* The same for an import, which leaves out those whose URL is not in the text: it may have been in
+ * a layout, which is not imported. False: they are invalid. The caller checks buf_failed(). */
 bool given_cards_read(const struct given_cards *given, struct buf *out);
+
+/* Apply copies each preview that an edit keeps, so it counts as the largest image. These take
+ * messages whose previews have been prepared. The first returns a part of work->expected_rows. */
+uint32_t given_cards_expect_rows(const Raftogram__V1__SendMessageRequest *message);
+/* Adds that of a batch. False: it keeps too many, and the call has been ended. */
+[[nodiscard]] bool given_cards_check_batch(struct work *work,
+                                           const Raftogram__V1__SendMessagesRequest *batch);
 
 #endif

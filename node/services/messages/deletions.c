@@ -48,9 +48,8 @@ static bool has_too_many_bytes(const struct work *work,
             if (random_below(&random, SAMPLED_ONE_IN) == 0 &&
                 chat_read_page(work->dispatch->chat, &key, load_u64(edits.data + at) - 1, 1,
                                &page) == 0) {
-                bytes += page->count > 0
-                             ? (uint64_t)page->messages[0]->payload_size * SAMPLED_ONE_IN
-                             : 0;
+                bytes +=
+                    page->count > 0 ? message_stored_bytes(page->messages[0]) * SAMPLED_ONE_IN : 0;
                 page_unref(page);
             }
         }

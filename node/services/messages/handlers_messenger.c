@@ -9,7 +9,7 @@
 #include "dispatch/subscriptions/extras_rows.h"
 #include "services/attention/attention.h"
 #include "services/guests/guests.h"
-#include "services/link_previews/given_cards.h"
+#include "services/link_previews/link_previews.h"
 #include "services/messages/deletions.h"
 #include "services/messages/extras.h"
 #include "services/messages/layouts.h"
@@ -161,7 +161,8 @@ bool messages_prepare_send(struct work *work, const Raftogram__V1__SendMessageRe
     command.mentions = mentions.is_needed ? buf_bytes(&mentions.list) : (struct bytes){0};
     if (is_fine) {
         work->expected_rows = 1 + attention_expect_rows(work->dispatch->chat, &mentions) +
-                              (uint32_t)deletions_count_edits(work, request);
+                              (uint32_t)deletions_count_edits(work, request) +
+                              given_cards_expect_rows(request);
         is_fine = prepare(work, &command);
     }
     buf_finish(&mentions.list);
@@ -267,7 +268,8 @@ static bool prepare_batch(struct work *work)
     access_close_view(&view);
     command_batch_end(&batch, &guard);
     work->has_item = false;
-    return deletions_check_batch(work, request) && work_prepare_encoded(work);
+    return deletions_check_batch(work, request) && given_cards_check_batch(work, request) &&
+           work_prepare_encoded(work);
 }
 
 static bool send_messages_prepare(struct work *work)
