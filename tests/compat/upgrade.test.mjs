@@ -181,6 +181,9 @@ test(`the methods of a new format are refused beside ${release.name}, and work a
     JoinCall: { channelId: 'a' },
     SetEndUser: { subject: 'customer:1' },
     Export: { format: 'html' },
+    SetLinkPreviews: { isEnabled: true },
+    SetProfile: { title: 'Engineer' },
+    SetNotifications: { settings: { keywords: { words: ['outage'] } } },
     SendMessage: { ...edit, erasesEarlier: true },
     SendMessages: { messages: [{ channelId: 'a', metadata }] },
     ScheduleMessage: { message: { channelId: 'a', metadata }, sendUnixMs: Date.now() + 86_400_000 },
@@ -191,6 +194,8 @@ test(`the methods of a new format are refused beside ${release.name}, and work a
   });
   const repeat = { weekdays: [1], timeZone: 'UTC' };
   calls.push(['ScheduleMessage', { message: { channelId: 'a' }, sendUnixMs: Date.now() + 86_400_000, repeat }]);
+  const url = 'https://a.example/';
+  calls.push(['SendMessage', { channelId: 'a', payload: Buffer.from(url), linkPreviews: [{ url }] }]);
   const assertAll = async (outcome) => {
     for (const [method, request] of calls)
       assert.equal(await outcomeOf(team.grpc(upgraded, team.root, method, request)), outcome, method);

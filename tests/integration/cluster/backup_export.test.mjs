@@ -60,7 +60,10 @@ mail: {url: "smtp://127.0.0.1:${relay.address().port}", from: chat@example.com}`
   await team.call(bob, 'ScheduleMessage', {
     message: { metadata: { order: '1' }, channelId: 'a', payload: Buffer.from('later') },
     sendUnixMs: Date.now() + 3600000,
+    repeat: { weekdays: [1], timeZone: 'UTC' },
   });
+  await team.call(bob, 'SetProfile', { title: 'Engineer', pronouns: 'he/him', phone: '555 0100' });
+  await team.call(bob, 'SetNotifications', { settings: { keywords: { words: ['outage'] } } });
   await team.call(bob, 'SetNotifications', {
     settings: { isMailOff: true, timeZone: 'UTC', hours: [{ weekday: 1, fromMinute: 0, toMinute: 60 }] },
   });

@@ -144,6 +144,7 @@ async function populate() {
   const sales = { displayName: 'Sales', externalId: 'the lost external id', memberIds: ['hired'] };
   await call('root', 'ProvisionGroup', { group: sales, fields: Object.keys(sales) });
   await call('root', 'SetLinks', { callUrl: 'https://the.lost.links.example/{id}' });
+  await call('root', 'SetLinkPreviews', { isEnabled: true });
   for (const name of ['lost', 'kept']) {
     await call('root', 'SetEmoji', {
       name,
@@ -480,6 +481,13 @@ test('damaged links, and a damaged name of the organization, are left out, and a
     [events[0].target, events.at(-1).method, events.some(({ target }) => target === 'eve')],
     ['bob', 'Register', true],
   );
+});
+
+test('link previews are off if their setting is damaged', async () => {
+  damageRows(3, '\0Yp', 2);
+  assert.match(await salvage(), /link_previews.*: left out/);
+  await restore();
+  assert.equal((await call('root', 'GetOrganization')).hasLinkPreviews, undefined);
 });
 
 test('the provider finds a person and a group whose attributes are damaged, and sets them again', async () => {
