@@ -12,7 +12,7 @@ function durationOf(typed) {
   if (typed.replace(PART, '') !== '') return 0;
   let totalMs = 0;
   for (const [, count, ...units] of typed.matchAll(PART))
-    totalMs += Number(count) * UNIT_MS[/** @type {keyof UNIT_MS} */ (units.join(''))];
+    totalMs += Number(count) * UNIT_MS[/** @type {keyof typeof UNIT_MS} */ (units.join(''))];
   return Math.round(totalMs);
 }
 

@@ -6,8 +6,6 @@
 #include "chat/notifications/apply_notifications.h"
 #include "chat/record_codec.h"
 
-#include <sys/param.h>
-
 struct encoded_change {
     struct bytes settings;
     uint64_t has_language;
@@ -46,7 +44,8 @@ static void note_change(struct record_access *records, const struct reader_key *
 {
     struct keyword_changes changes;
     RECORDS_GET(records, &changes, keyword_changes_record);
-    const size_t kept = MIN(changes.readers.size, (KEYWORD_CHANGES_MAX - 1) * sizeof(*reader));
+    const size_t kept_max = (KEYWORD_CHANGES_MAX - 1) * sizeof(*reader);
+    const size_t kept = changes.readers.size < kept_max ? changes.readers.size : kept_max;
     SCOPED(buf) readers = {};
     if (kept > 0) {
         buf_append(&readers, (const uint8_t *)changes.readers.data + changes.readers.size - kept,

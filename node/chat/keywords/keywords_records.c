@@ -46,7 +46,7 @@ const struct record_type keyword_changes_record = {
     .value = {VALUE_STRUCT(keyword_changes, changes_fields)},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; the next change writes it again",
-    .on_erasure = POLICY_UNRELATED,
+    .on_erasure = POLICY_KEPT("a hash of the user id, until 128 later changes"),
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
 };

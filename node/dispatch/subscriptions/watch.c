@@ -43,7 +43,7 @@ struct watches *watches_create(void)
     list_init(&watches->personal);
     list_init(&watches->narrow);
     list_init(&watches->due);
-    watch_keywords_init(&watches->keywords, &watches->by_reader);
+    watch_keywords_init(&watches->keywords, &watches->by_reader, watch_repeat);
     return watches;
 }
 

@@ -63,6 +63,7 @@ struct watch_scan {
 struct watch_keywords {
     struct keyword_table table;
     const struct ordered *by_reader; /* all watchers' names */
+    void (*repeat)(struct watch *watch, struct bytes stored_id);
     struct list pending;
     struct reader_job job;
     bool is_posted;
@@ -167,8 +168,9 @@ struct watch_scan *watch_scan_of(const struct watch_interest *interest);
 
 /* ---- watch_keywords.c ---- */
 
-void watch_keywords_init(struct watch_keywords *keywords, const struct ordered *by_reader);
-/* Has the channel's new messages matched soon. Each hit sends the channel again. */
+void watch_keywords_init(struct watch_keywords *keywords, const struct ordered *by_reader,
+                         void (*repeat)(struct watch *watch, struct bytes stored_id));
+/* Has the channel's new messages matched soon. Each hit calls `repeat`. */
 void watch_keywords_note(struct watch_keywords *keywords, struct dispatch *dispatch,
                          struct watch_scan *scan);
 /* For a joined channel, before it is sent: begins its scan, and drops a hit that does not count. */

@@ -25,7 +25,7 @@ static int take_hit(void *context, const struct reader_key *reader, const struct
             entry->sequence > interest->keyword_entry) {
             interest->keyword_entry = entry->sequence;
             interest->keyword_sequence = keyword_message_of(entry);
-            watch_repeat(watch, hit->stored_id);
+            hit->keywords->repeat(watch, hit->stored_id);
         }
     }
     return 0;
@@ -61,9 +61,10 @@ static void run(struct reader_job *job, struct reader *reader)
     }
 }
 
-void watch_keywords_init(struct watch_keywords *keywords, const struct ordered *by_reader)
+void watch_keywords_init(struct watch_keywords *keywords, const struct ordered *by_reader,
+                         void (*repeat)(struct watch *watch, struct bytes stored_id))
 {
-    *keywords = (struct watch_keywords){.by_reader = by_reader, .job.run = run};
+    *keywords = (struct watch_keywords){.by_reader = by_reader, .repeat = repeat, .job.run = run};
     list_init(&keywords->pending);
 }
 

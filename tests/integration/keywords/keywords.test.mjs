@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { patternOf } from '../../../web/keywords/match.js';
+import { until } from '../lib/cluster.mjs';
 import { openStream } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { exchange } from '../lib/http.mjs';
@@ -17,6 +18,9 @@ let cy;
 const byAnn = (method, request) => pushing.team.call(pushing.ann, method, request);
 const setWords = (person, words) => person.call('SetNotifications', { settings: { keywords: { words } } });
 const wordsOf = async (person) => (await person.call('GetNotifications', {})).settings.keywords?.words;
+
+// Pushes that different people have caused may come in any order, so settle() alone could miss one.
+const pushed = ({ device }, body) => until(body, () => device.pushes.some(({ json }) => json.body === body));
 
 // Nothing is pushed until `act` has ended.
 async function duringDelay(act) {
@@ -120,11 +124,13 @@ test("somebody else's message notifies, also in a thread, and the watcher's own 
     await pushing.send(channelId, 'nothing');
   });
   await Promise.all([his.reports(channelId, first), hers.reports(channelId, second)]);
-  assert.deepEqual(await pushing.settle(cy), ['bob: my outage']);
+  await Promise.all([pushed(cy, 'bob: my outage'), pushed(bob, 'ann: an Outage!')]);
+  await pushing.settle(cy); // she may have got the first one too
   assert.deepEqual(await pushing.settle(bob), ['ann: an Outage!']);
 
   await setWords(cy, ['lunch']);
   await his.reports(channelId, await pushing.send(channelId, 'outage again'));
+  await pushed(bob, 'ann: outage again');
   assert.deepEqual([await pushing.settle(bob), await pushing.settle(cy)], [['ann: outage again'], []]);
   assert.equal(hers.hitIn(channelId), second);
 });
