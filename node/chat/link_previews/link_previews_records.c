@@ -13,6 +13,7 @@ const struct record_type link_previews_record = {
     .value = {VALUE_STRUCT(link_previews_setting, fields)},
     .on_export = EXPORTED,
     .if_lost = "left out; link previews are off until an admin turns them on",
+    .has_spare = true, /* without it, a replay would refuse the sends that have previews */
     .on_erasure = POLICY_UNRELATED,
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
