@@ -435,7 +435,8 @@ static void run_request(struct ws_reply *reply, const struct jsonrpc_request *re
         protobuf_c_message_free_unpacked(message, NULL);
         refuse_params(reply, NULL, "invalid params: a login has at most 16 KiB");
     } else if (method->is_streaming) {
-        ws_subscribe(reply, message, is_text);
+        ws_subscribe(reply, message, is_text,
+                     json_is_true(json_object_get(request->params, "sparse")));
     } else {
         (void)submit(reply, method, message, is_text, envelope);
     }

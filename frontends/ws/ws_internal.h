@@ -230,7 +230,7 @@ struct ws_subscription {
 extern const struct feed_events ws_feed_events;
 
 /* Opens a subscription. Takes ownership of the request message and the reply. */
-void ws_subscribe(struct ws_reply *reply, ProtobufCMessage *request, bool is_text);
+void ws_subscribe(struct ws_reply *reply, ProtobufCMessage *request, bool is_text, bool is_sparse);
 void ws_unsubscribe(struct ws_reply *reply, const json_t *params);
 /* Notes that the answer is queued: notifications may follow. */
 void ws_subscription_start(struct ws_subscription *subscription);

@@ -126,7 +126,9 @@ static void on_page(struct feed_source *source, struct bytes encoded, size_t mes
     ws_begin_text(&text);
     jsonrpc_open_notification(&text, subscription->is_watcher ? "channels" : "messages");
     append_id(&text, subscription);
-    if (!subscription->is_watcher) {
+    const bool is_sparse =
+        source->format == DISPATCH_PAGE_SPARSE || source->format == DISPATCH_PAGE_SPARSE_TEXT;
+    if (!subscription->is_watcher && !is_sparse) {
         buf_append_text(&text, ",\"channelId\":");
         json_append_string(&text, bytes_of_text(subscription->channel_id));
     }
@@ -182,7 +184,15 @@ static struct ws_subscription *create(struct ws *ws, const char *channel_id,
     return subscription;
 }
 
-void ws_subscribe(struct ws_reply *reply, ProtobufCMessage *request, bool is_text)
+static enum dispatch_page_format choose_format(bool is_text, bool is_sparse)
+{
+    if (is_sparse) {
+        return is_text ? DISPATCH_PAGE_SPARSE_TEXT : DISPATCH_PAGE_SPARSE;
+    }
+    return is_text ? DISPATCH_PAGE_JSON_TEXT : DISPATCH_PAGE_JSON;
+}
+
+void ws_subscribe(struct ws_reply *reply, ProtobufCMessage *request, bool is_text, bool is_sparse)
 {
     struct ws *ws = reply->ws;
     struct dispatch_status status;
@@ -197,7 +207,7 @@ void ws_subscribe(struct ws_reply *reply, ProtobufCMessage *request, bool is_tex
     subscription->sent_sequence =
         is_watcher || query->live_only ? UINT64_MAX : query->after_sequence;
     if (feed_add(&ws->feed, &subscription->source, request,
-                 is_text ? DISPATCH_PAGE_JSON_TEXT : DISPATCH_PAGE_JSON) != 0) {
+                 choose_format(is_text, is_sparse && !is_watcher)) != 0) {
         destroy(subscription);
         ws_reply_status(reply, &status);
         return;

@@ -6,7 +6,7 @@
 
 #define PAGE_MESSAGES_MAX 1000
 #define PAGE_BYTES_MAX (1u << 20)
-#define PAGE_ENCODINGS_MAX 4
+#define PAGE_ENCODINGS_MAX 6
 
 /* Consecutive messages of one channel, shared by all readers at the same position. A frontend
  * may keep an encoded form in a slot; it is created once. */

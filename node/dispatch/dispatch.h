@@ -445,6 +445,9 @@ enum dispatch_page_format {
     DISPATCH_PAGE_JSON,     /* {"messages":[…]} */
     /* The same, with `text` in place of `payload` where the payload is UTF-8. */
     DISPATCH_PAGE_JSON_TEXT,
+    /* These two, without the fields that have their default values. Not for WatchChannels. */
+    DISPATCH_PAGE_SPARSE,
+    DISPATCH_PAGE_SPARSE_TEXT,
     /* For a frontend with a format of its own: dispatch_page_rows(). The "encoded" page has only a
      * size. Not for WatchChannels. */
     DISPATCH_PAGE_ROWS,

@@ -16,6 +16,7 @@ struct encoder {
     struct buf *out;
     enum json_names names;
     bool is_text_form;
+    bool is_sparse; /* see json_encode_sparse() */
 };
 
 static void encode_message(const struct encoder *encoder, const ProtobufCMessage *message);
@@ -302,6 +303,20 @@ static bool is_absent_permissions(const ProtobufCFieldDescriptor *field,
            *(void *const *)json_member(message, field->offset) == NULL;
 }
 
+/* A Mentioned has only lists and flags. A field of another type would always be written. */
+static bool is_default_mention(const ProtobufCFieldDescriptor *field,
+                               const ProtobufCMessage *message)
+{
+    if (message->descriptor != &raftogram__v1__mentioned__descriptor) {
+        return false;
+    }
+    if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+        return *(const size_t *)json_member(message, field->quantifier_offset) == 0;
+    }
+    return field->type == PROTOBUF_C_TYPE_BOOL &&
+           !*(const protobuf_c_boolean *)json_member(message, field->offset);
+}
+
 /* Writes the first fields, and returns their number. Every delivery has them, and the
  * descriptors would double its cost. Later fields, and so all new ones, take the general path. */
 static unsigned begin_stored_message(const struct encoder *encoder, const ProtobufCMessage *base)
@@ -320,19 +335,32 @@ static unsigned begin_stored_message(const struct encoder *encoder, const Protob
         APPEND_LITERAL(out, ",\"payload\":");
         append_bytes(out, &message->payload);
     }
-    APPEND_LITERAL(out, ",\"clientMessageId\":");
-    append_text(out, message->client_message_id);
+    const bool is_full = !encoder->is_sparse;
+    if (is_full || (message->client_message_id != NULL && message->client_message_id[0] != '\0')) {
+        APPEND_LITERAL(out, ",\"clientMessageId\":");
+        append_text(out, message->client_message_id);
+    }
     APPEND_LITERAL(out, ",\"timestampUnixMs\":\"");
     json_append_i64(out, message->timestamp_unix_ms);
-    APPEND_LITERAL(out, "\",\"kind\":");
-    append_enum(out, &raftogram__v1__message_kind__descriptor, (int)message->kind);
-    APPEND_LITERAL(out, ",\"targetSequence\":\"");
-    json_append_u64(out, message->target_sequence);
-    buf_append_text(out, message->is_deleted ? "\",\"isDeleted\":true" : "\",\"isDeleted\":false");
+    buf_append_byte(out, '"');
+    if (is_full || message->kind != RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE) {
+        APPEND_LITERAL(out, ",\"kind\":");
+        append_enum(out, &raftogram__v1__message_kind__descriptor, (int)message->kind);
+    }
+    if (is_full || message->target_sequence != 0) {
+        APPEND_LITERAL(out, ",\"targetSequence\":\"");
+        json_append_u64(out, message->target_sequence);
+        buf_append_byte(out, '"');
+    }
+    if (is_full || message->is_deleted) {
+        buf_append_text(out, message->is_deleted ? ",\"isDeleted\":true" : ",\"isDeleted\":false");
+    }
     if (message->n_files > 0) {
         return FIELDS_BEFORE_FILES;
     }
-    APPEND_LITERAL(out, ",\"files\":[]");
+    if (is_full) {
+        APPEND_LITERAL(out, ",\"files\":[]");
+    }
     return FIELDS_BEFORE_FILES + 1;
 }
 
@@ -346,7 +374,8 @@ static void encode_message(const struct encoder *encoder, const ProtobufCMessage
     for (unsigned i = written; i < descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &descriptor->fields[i];
         if (is_other_oneof_member(field, message) || is_omitted_list(field, message) ||
-            is_absent_presence(field, message) || is_absent_permissions(field, message)) {
+            is_absent_presence(field, message) || is_absent_permissions(field, message) ||
+            (encoder->is_sparse && is_default_mention(field, message))) {
             continue;
         }
         append_name(encoder->out, field->name, encoder->names == JSON_NAMES_CAMEL, is_first);
@@ -369,5 +398,12 @@ void json_encode(const ProtobufCMessage *message, enum json_names names, struct 
 void json_encode_text_form(const ProtobufCMessage *message, struct buf *out)
 {
     struct encoder encoder = {.out = out, .names = JSON_NAMES_CAMEL, .is_text_form = true};
+    encode_message(&encoder, message);
+}
+
+void json_encode_sparse(const ProtobufCMessage *message, bool is_text_form, struct buf *out)
+{
+    struct encoder encoder = {
+        .out = out, .names = JSON_NAMES_CAMEL, .is_text_form = is_text_form, .is_sparse = true};
     encode_message(&encoder, message);
 }

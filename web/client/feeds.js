@@ -42,6 +42,20 @@ export class Feed {
   }
 }
 
+/**
+ * Returns a message of a sparse subscription as a read returns it, with its fields in the same order.
+ * @param {StoredMessage} message
+ * @returns {StoredMessage}
+ */
+function withDefaults(message) {
+  const shape = { sequence: '', authorId: '', ['text' in message ? 'text' : 'payload']: '', clientMessageId: '' };
+  const rest = { timestampUnixMs: '0', kind: 'MESSAGE', targetSequence: '0', isDeleted: false, files: [] };
+  const full = Object.assign(shape, rest, message);
+  if (full.mentioned)
+    full.mentioned = Object.assign({ userIds: [], isEveryone: false, isHere: false, groupIds: [] }, full.mentioned);
+  return full;
+}
+
 // The messages of one channel.
 export class Subscription extends Feed {
   /** @type {string | undefined} the channel's last sequence when this last became live */
@@ -72,7 +86,7 @@ export class Subscription extends Feed {
   request(clusterId) {
     const { channelId, encoding, cursor, userId } = this;
     /** @type {Record<string, unknown>} */
-    const params = { channelId };
+    const params = { channelId, sparse: true };
     if (cursor === null) params.liveOnly = true;
     else params.afterSequence = String(cursor);
     if (encoding) params.encoding = encoding;
@@ -101,7 +115,7 @@ export class Subscription extends Feed {
       if (sequence <= cursor) continue;
       // From the beginning means from the oldest message that the cluster still has.
       if (sequence !== cursor + 1n && cursor !== 0n) break;
-      fresh.push(message);
+      fresh.push(withDefaults(message));
       cursor = sequence;
     }
     this.cursor = cursor;

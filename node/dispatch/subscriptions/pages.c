@@ -194,7 +194,7 @@ void stored_messages_destroy(struct stored_messages *messages)
 /* Appends the array, at most `bytes_max` bytes but at least one message. Returns the number of
  * messages. */
 static size_t append_messages(struct Raftogram__V1__StoredMessage *const *messages, size_t count,
-                              bool as_text, size_t bytes_max, struct buf *out)
+                              enum dispatch_page_format format, size_t bytes_max, struct buf *out)
 {
     size_t i = 0;
     size_t begin = out->size;
@@ -204,7 +204,9 @@ static size_t append_messages(struct Raftogram__V1__StoredMessage *const *messag
         if (i > 0) {
             buf_append_byte(out, ',');
         }
-        if (as_text) {
+        if (format == DISPATCH_PAGE_SPARSE || format == DISPATCH_PAGE_SPARSE_TEXT) {
+            json_encode_sparse(&messages[i]->base, format == DISPATCH_PAGE_SPARSE_TEXT, out);
+        } else if (format == DISPATCH_PAGE_JSON_TEXT) {
             json_encode_text_form(&messages[i]->base, out);
         } else {
             json_encode(&messages[i]->base, JSON_NAMES_CAMEL, out);
@@ -221,7 +223,8 @@ static size_t append_messages(struct Raftogram__V1__StoredMessage *const *messag
 void dispatch_messages_json(struct Raftogram__V1__StoredMessage *const *messages, size_t count,
                             bool as_text, struct buf *out)
 {
-    (void)append_messages(messages, count, as_text, SIZE_MAX, out);
+    (void)append_messages(messages, count, as_text ? DISPATCH_PAGE_JSON_TEXT : DISPATCH_PAGE_JSON,
+                          SIZE_MAX, out);
 }
 
 static size_t encode_page(const struct stored_messages *messages, enum dispatch_page_format format,
@@ -235,8 +238,8 @@ static size_t encode_page(const struct stored_messages *messages, enum dispatch_
         return messages->count;
     }
     buf_append_text(out, "{\"messages\":");
-    size_t count = append_messages(messages->list, messages->count,
-                                   format == DISPATCH_PAGE_JSON_TEXT, JSON_PAGE_BYTES_MAX, out);
+    size_t count =
+        append_messages(messages->list, messages->count, format, JSON_PAGE_BYTES_MAX, out);
     buf_append_byte(out, '}');
     return count;
 }
