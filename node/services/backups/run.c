@@ -6,6 +6,7 @@
 #include "dispatch/awaited.h"
 #include "driver/snapshots/backup_source.h"
 #include "services/backups/former.h"
+#include "services/backups/run_pace.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,9 +14,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SLICE_NS (2 * NS_PER_MS) /* of work, between two rests */
-#define REST_FACTOR 2
-#define REST_NS_MAX (100 * NS_PER_MS)
 #define READ_BYTES_PER_MS 10000 /* on a slow disk */
 /* LMDB reuses no page that is freed while it is read, so that rests for a limited time only. */
 #define READ_RESTS_NS (30 * NS_PER_S)
@@ -25,8 +23,7 @@ struct run {
     struct keeper *keeper;
     struct backups *backups;
     char *error; /* which of the keeper's a failure sets */
-    uint64_t rested_ns;
-    uint64_t applied; /* the index, before the last rest */
+    struct run_pace pace;
     uint64_t checked_ns;
     struct chat_backing *backing; /* NULL unless the store is held */
     uint64_t held_ns;
@@ -69,20 +66,22 @@ static int poll_if_due(struct run *run)
     return 0;
 }
 
-/* The time counts and not the CPU time, because a transfer takes the network from Raft. */
+/* Every node syncs its log. The commands of its own clients also show a busy network or CPU. */
+static struct commit_times commits_of(const struct keeper *keeper)
+{
+    struct node_latencies node;
+    node_get_latencies(keeper->board->dispatch->node, &node);
+    return (struct commit_times){.count = node.log_sync.count + node.proposal.count,
+                                 .sum_ns = node.log_sync.sum_ns + node.proposal.sum_ns};
+}
+
 static void pace(struct run *run)
 {
-    const uint64_t worked_ns = board_now_ns() - run->rested_ns;
-    if (worked_ns < SLICE_NS) {
-        return;
+    const uint64_t rest_ns = run_pace_worked(&run->pace, commits_of(run->keeper), board_now_ns());
+    if (rest_ns > 0) {
+        keeper_rest(run->keeper, rest_ns);
+        run_pace_rested(&run->pace, commits_of(run->keeper), board_now_ns());
     }
-    const uint64_t applied = chat_applied(run->keeper->board->dispatch->chat);
-    if (applied != run->applied) {
-        const uint64_t rest_ns = REST_FACTOR * worked_ns;
-        keeper_rest(run->keeper, rest_ns < REST_NS_MAX ? rest_ns : REST_NS_MAX);
-    }
-    run->applied = applied;
-    run->rested_ns = board_now_ns();
 }
 
 static int look(void *context, uint64_t done, uint64_t total)
@@ -120,10 +119,8 @@ static void log_finding(void *context, const char *line)
 
 static int begin(struct run *run, struct keeper *keeper, char *failure)
 {
-    *run = (struct run){.keeper = keeper,
-                        .error = failure,
-                        .rested_ns = board_now_ns(),
-                        .has_lease = keeper->lease.is_held};
+    *run = (struct run){.keeper = keeper, .error = failure, .has_lease = keeper->lease.is_held};
+    run_pace_init(&run->pace, commits_of(keeper), board_now_ns());
     const struct backups_watch watch = {.look = look, .reserve = reserve, .context = run};
     char error[BACKUPS_ERROR_BYTES];
     keeper_set_waiting(keeper, true);
@@ -277,7 +274,7 @@ static int store_backup(struct run *run, const struct backups_author *author, ui
     };
     keeper_set_waiting(keeper, false);
     int rc = flush_store(run, index);
-    run->rested_ns = board_now_ns();
+    run_pace_init(&run->pace, commits_of(run->keeper), board_now_ns());
     rc = rc == 0 ? look(run, 0, 0) : rc;
     source.is_foreign = keeper->ownership.state == OWNERSHIP_DENIED;
     rc = rc == 0 ? backups_take(run->backups, &source, out) : rc;

@@ -15,17 +15,10 @@
 #include "services/files/bucket.h"
 #include "services/files/files.h"
 #include "services/files/spool.h"
+#include "services/files/upload_pace.h"
 
-#define UPLOADS_MAX 1024 /* of one node; as many again may have been evicted, and wind up */
-/* Chunks of all uploads between this node and the log. */
-#define UPLOAD_WINDOW_CHUNKS 14
-/* A message shares its log commit, the disk and the CPU with the chunks beside it. So for a while
- * after each message, and after the leader was overloaded, chunks go singly and with pauses. An
- * upload that has waited for long skips the pause, so that many together do not crawl. */
-#define UPLOAD_YIELD_NS (20 * NS_PER_MS)
-#define UPLOAD_PAUSE_NS (16 * NS_PER_MS)
-#define UPLOAD_PAUSED_NS_MAX (64 * NS_PER_MS)
-#define UPLOAD_QUEUE_CHUNKS 3             /* of one upload, before they enter that window */
+#define UPLOADS_MAX 1024      /* of one node; as many again may have been evicted, and wind up */
+#define UPLOAD_QUEUE_CHUNKS 3 /* of one upload, before they enter the window */
 #define UPLOAD_ALIVE_NS (2 * NS_PER_S)    /* well within FILE_SILENT_MS */
 #define UPLOAD_PATIENCE_NS (6 * NS_PER_S) /* with one command */
 #define UPLOAD_RETRY_NS (5 * NS_PER_MS)
@@ -80,11 +73,8 @@ struct uploads {
     size_t count;
     struct list completed; /* steps that wait for dispatch_complete() */
     struct list retries;   /* the earliest first */
-    size_t window_chunks;
-    uint64_t chunk_ns;      /* when the last chunk entered the window */
-    uint64_t message_count; /* applied, at the last look */
-    uint64_t yield_until_ns;
-    bool is_pausing;                            /* a chunk waits for the end of a pause */
+    struct upload_pace pace;
+    uint64_t chunk_due_ns; /* when a waiting chunk may start; UINT64_MAX: not by time alone */
     struct keyed_upload keyed[UPLOAD_KEYS_MAX]; /* by key; a collision forgets the older one */
 };
 

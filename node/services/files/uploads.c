@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <xxhash.h>
 
 /* ---- under the lock ---- */
@@ -64,7 +65,9 @@ void upload_destroy(struct dispatch_upload *upload)
 static void end_step(struct upload_step *step)
 {
     step->upload->running--;
-    step->upload->uploads->window_chunks -= step->size > 0;
+    if (step->size > 0) {
+        upload_pace_end(&step->upload->uploads->pace);
+    }
     buf_finish(&step->change);
     free(step);
 }
@@ -247,11 +250,14 @@ static void call_done(struct dispatch_call *call)
     }
     pthread_mutex_lock(&uploads->lock);
     if (call->status.code == DISPATCH_OK) {
+        if (step->size > 0) {
+            upload_pace_measure(&uploads->pace, step->begin_ns, now_ns);
+        }
         note_success(step);
         end_step(step);
     } else if (note_failure(step, node.is_draining, now_ns)) {
         step->retry_ns = now_ns + UPLOAD_RETRY_NS;
-        uploads->yield_until_ns = now_ns + UPLOAD_YIELD_NS;
+        upload_pace_yield(&uploads->pace, now_ns);
         list_push_back(&uploads->retries, &step->link);
         step->upload->retry_count++;
     } else {
@@ -436,28 +442,14 @@ static struct upload_step *wind_up(struct dispatch_upload *upload, uint64_t now_
     return create_step(upload, FILE_ABORT, 0);
 }
 
-static bool has_window(const struct dispatch_upload *upload, uint64_t now_ns)
+static bool enter_window(struct uploads *uploads, uint64_t now_ns)
 {
-    struct uploads *uploads = upload->uploads;
-    if (now_ns >= uploads->yield_until_ns) {
-        return uploads->window_chunks < UPLOAD_WINDOW_CHUNKS;
+    uploads->chunk_due_ns = upload_pace_next_ns(&uploads->pace, now_ns);
+    if (uploads->chunk_due_ns > now_ns) {
+        return false;
     }
-    uploads->is_pausing = now_ns < uploads->chunk_ns + UPLOAD_PAUSE_NS;
-    return uploads->window_chunks == 0 &&
-           (!uploads->is_pausing || now_ns >= upload->alive_ns + UPLOAD_PAUSED_NS_MAX);
-}
-
-static void notice_messages(struct uploads *uploads, uint64_t now_ns)
-{
-    struct chat_stats stats;
-    chat_get_stats(uploads->dispatch->chat, &stats);
-    /* After a rest, the messages may be old. */
-    if (stats.messages_applied != uploads->message_count &&
-        now_ns < uploads->chunk_ns + UPLOAD_YIELD_NS) {
-        uploads->yield_until_ns = now_ns + UPLOAD_YIELD_NS;
-    }
-    uploads->message_count = stats.messages_applied;
-    uploads->is_pausing = false;
+    upload_pace_start(&uploads->pace, now_ns);
+    return true;
 }
 
 struct upload_step *upload_take_chunk(struct dispatch_upload *upload)
@@ -576,9 +568,7 @@ static struct upload_step *next_step_of(struct dispatch_upload *upload, uint64_t
                                     : NULL;
     }
     if (upload->phase == UPLOAD_IN_LOG && upload->chunk_count > 0 && !has_gap &&
-        has_window(upload, now_ns)) {
-        upload->uploads->window_chunks++;
-        upload->uploads->chunk_ns = now_ns;
+        enter_window(upload->uploads, now_ns)) {
         return upload_take_chunk(upload);
     }
     if (upload->phase == UPLOAD_IN_LOG && upload->is_ended && upload->chunk_count == 0) {
@@ -638,7 +628,10 @@ static struct upload_step *next_step(struct uploads *uploads, uint64_t now_ns)
     if (retry != NULL) {
         return retry;
     }
-    notice_messages(uploads, now_ns);
+    struct chat_stats stats;
+    chat_get_stats(uploads->dispatch->chat, &stats);
+    upload_pace_count_messages(&uploads->pace, stats.messages_applied, now_ns);
+    uploads->chunk_due_ns = UINT64_MAX;
     for (struct list *link = uploads->all.next; link != &uploads->all;) {
         struct dispatch_upload *upload = LIST_ENTRY(link, struct dispatch_upload, link);
         struct upload_step *step = next_step_of(upload, now_ns);
@@ -664,8 +657,7 @@ static void await_work(struct uploads *uploads, uint64_t now_ns)
     if (uploads->count > 0) {
         uint64_t wait_ns = list_is_empty(&uploads->retries) ? UPLOAD_ALIVE_NS / 8 : UPLOAD_RETRY_NS;
         (void)thread_wait_until(&uploads->changed, &uploads->lock,
-                                uploads->is_pausing ? uploads->chunk_ns + UPLOAD_PAUSE_NS
-                                                    : now_ns + wait_ns);
+                                MIN(uploads->chunk_due_ns, now_ns + wait_ns));
     } else if (!uploads->is_stopping) {
         pthread_cond_wait(&uploads->changed, &uploads->lock);
     }
