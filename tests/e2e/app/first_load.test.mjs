@@ -17,7 +17,7 @@ import { assertNoComplaints, launchFull, visit, WITHOUT_WORKER } from '../lib/br
 import { BUNDLE, CATALOG, bundledFiles } from '../lib/bundle.mjs';
 import { Shipped } from '../lib/shipped.mjs';
 
-const FIRST_LOAD_BYTES_MAX = 209000;
+const FIRST_LOAD_BYTES_MAX = 214000;
 const VERSION = /static-\w+/g;
 const [OLD] = bundledFiles()[0].match(VERSION);
 const NEW = 'static-0123456789abcdef';

@@ -10,6 +10,8 @@ import { Shipped } from '../lib/shipped.mjs';
 
 const WEB = join(ROOT, 'web');
 const RETIRED = 'retired.js';
+// Parts of the worker, of the bundle and of /embed.js, and pdf.js, which is too large to fetch before it is needed.
+const NOT_KEPT = /\/(worker|preload)\.js$|^embed\/|^vendor\/pdfjs\//;
 
 let browser;
 let cluster;
@@ -65,13 +67,17 @@ test("a tab from before the upgrade asks for a reload when a dialog's file is go
 test("one reload replaces the previous release's files, and the page then starts while its node is down", async () => {
   await page.reload();
   const wanted = readdirSync(WEB, { recursive: true }).filter(
-    (file) => /\/.*\.(js|css)$/.test(file) && !/\/(worker|preload)\.js$/.test(file),
-  ); // parts of the worker and of the bundle
+    (file) => /\/.*\.(js|css)$/.test(file) && !NOT_KEPT.test(file),
+  );
   await until(
     'the new files only',
     async () => {
       const files = await kept();
-      return !files.includes(RETIRED) && wanted.every((file) => files.includes(file));
+      assert.deepEqual(
+        wanted.filter((file) => !files.includes(file)),
+        [],
+      );
+      return !files.includes(RETIRED);
     },
     { every: 250, timeout: 120000 },
   );

@@ -151,7 +151,7 @@ test('on a phone the targets are large, and a hit takes the place of the panel',
   await page.setViewportSize({ width: 360, height: 700 });
   await search('deploy');
   const small = await page
-    .locator('#search-panel :is(a, button, input, select)')
+    .locator('#search-panel :is(a, button, input, select):visible')
     .evaluateAll((all) =>
       all
         .filter((one) => Math.min(one.offsetWidth, one.offsetHeight) < 44 || one.getBoundingClientRect().right > 360)
