@@ -155,7 +155,7 @@ test('a message waits for its files, and keeps them and its text if the cluster 
   const sizes = await page
     .locator('#composer button:visible')
     .evaluateAll((all) => all.map((button) => Math.min(button.offsetWidth, button.offsetHeight)));
-  assert.deepEqual(sizes, Array(11).fill(44));
+  assert.deepEqual(sizes, Array(13).fill(44));
 
   const uploads = [];
   const sends = [];
