@@ -279,7 +279,7 @@ test('a frame over the limit of the node is refused here and keeps the connectio
 test('a subscription asks with its cursor, encoding and cluster', async () => {
   const made = await opened();
   const { request } = await followed(made, { afterSequence: 41, encoding: 'text' });
-  assert.deepEqual(request.params, { channelId: 'general', afterSequence: '41', encoding: 'text', clusterId: 'c1' });
+  assert.deepEqual(request.params, { channelId: 'general', sparse: true, afterSequence: '41', encoding: 'text', clusterId: 'c1' });
 });
 
 test('messages in the very frame of the answer are delivered', async () => {
@@ -313,7 +313,7 @@ test('after a lost connection a subscription goes on after its last message, wit
 test('a live-only subscription resumes where it began even if nothing came', async () => {
   const made = await opened();
   const follow = await followed(made, { liveOnly: true }, '17');
-  assert.deepEqual(follow.request.params, { channelId: 'general', liveOnly: true, clusterId: 'c1' });
+  assert.deepEqual(follow.request.params, { channelId: 'general', sparse: true, liveOnly: true, clusterId: 'c1' });
   assert.equal(follow.subscription.lastSequence, '17');
   made.network.last.drop();
   await made.network.socket(2);
