@@ -125,6 +125,7 @@ set_up_organization() {
 set_up_people() {
     demo_call "$DEMO_LOGIN" Accounts/SetProfile '{"title":"Head of product","pronouns":"she/her"}'
     demo_call yusuf-demir Accounts/SetProfile '{"title":"Backend engineer","pronouns":"he/him","phone":"+44 20 7946 0958"}'
+    demo_call yusuf-demir Accounts/SetNotifications '{"settings":{"timeZone":"Europe/London"}}'
     demo_call aisha-bello Accounts/SetProfile '{"title":"Payments lead","pronouns":"she/her"}'
     demo_call carla-duarte Accounts/SetProfile '{"title":"Product designer"}'
     demo_call fatima-khan Accounts/SetProfile '{"title":"Support lead"}'

@@ -122,6 +122,14 @@ test('a channel and a thread with a year of history open at what is new', async 
   await inView('#thread-panel .text', 'The load test ran early');
 });
 
+test('the card of a colleague has a title and the local time', async () => {
+  await open('incidents');
+  await page.locator('#messages > .message', { hasText: 'Step 3 of the runbook' }).getByText('Yusuf Demir').click();
+  await page.locator('#person-job', { hasText: 'Backend engineer' }).waitFor();
+  await page.locator('#person-time', { hasText: 'Local time' }).waitFor();
+  await page.keyboard.press('Escape');
+});
+
 test('axe finds nothing on a laptop, in either theme', async () => {
   await openThread();
   await assertAccessible('a channel and a thread');
