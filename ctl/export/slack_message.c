@@ -119,22 +119,34 @@ void slack_export_append_metadata(struct slack_export *slack, struct bytes metad
     buf_append_text(out, count > 0 ? "}" : "");
 }
 
-/* As Slack writes an unfurled link, but with the image inline. */
-static void append_cards(struct buf *out, const char *member, struct bytes list)
+/* In Slack's markup, a page's "<!channel>" or "<URL|label>" would be a mention or a link. */
+static void append_words(struct slack_export *slack, const char *member, const char *words)
 {
+    buf_reset(&slack->mrkdwn);
+    mrkdwn_escape(bytes_of_text(words), &slack->mrkdwn);
+    (void)export_source_has_memory(slack->source, !buf_failed(&slack->mrkdwn));
+    buf_printf(&slack->zip.text, ",\"%s\":", member);
+    json_append_string(&slack->zip.text, buf_bytes(&slack->mrkdwn));
+}
+
+/* As Slack writes an unfurled link, but with the image inline. */
+static void append_cards(struct slack_export *slack, const char *member, struct bytes list)
+{
+    static const char *const links[] = {"from_url", "original_url", "title_link"};
+    struct buf *out = &slack->zip.text;
     size_t count = 0;
     for (struct link_card card; link_cards_next(&list, &card); count++) {
         if (count == 0) {
             buf_printf(out, ",\"%s\":[", member);
         }
-        const char *const texts[][2] = {
-            {"from_url", card.url}, {"original_url", card.url}, {"title_link", card.url},
-            {"title", card.title},  {"text", card.description}, {"service_name", card.site_name}};
         buf_printf(out, "%s{\"id\":%zu", count > 0 ? "," : "", count + 1);
-        for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
-            buf_printf(out, ",\"%s\":", texts[i][0]);
-            json_append_string(out, bytes_of_text(texts[i][1]));
+        for (size_t i = 0; i < sizeof(links) / sizeof(links[0]); i++) {
+            buf_printf(out, ",\"%s\":", links[i]);
+            json_append_string(out, bytes_of_text(card.url));
         }
+        append_words(slack, "title", card.title);
+        append_words(slack, "text", card.description);
+        append_words(slack, "service_name", card.site_name);
         const char *type = image_describe(card.image).content_type;
         if (type != NULL) {
             buf_printf(out, ",\"thumb_url\":\"data:%s;base64,", type);
@@ -159,7 +171,7 @@ static void append_payload(struct slack_export *slack, const struct message *row
     (void)export_source_has_memory(slack->source, !buf_failed(&slack->markup));
     buf_append_text(out, ",\"text\":");
     slack_export_append_text(slack, buf_bytes(&slack->markup));
-    append_cards(out, is_removed ? "deleted_attachments" : "attachments",
+    append_cards(slack, is_removed ? "deleted_attachments" : "attachments",
                  message_extras_link_previews(message_extras(row)));
     slack_export_append_metadata(slack, message_extras_metadata(message_extras(row)));
 }

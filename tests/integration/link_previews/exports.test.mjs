@@ -47,7 +47,7 @@ test('every export has previews and durations, and an import from a backup bring
 
   const inSlack = messagesIn((await company.export('slack', ['-private', '-backup', backup])).files, 'links');
   assert.partialDeepStrictEqual(inSlack, [
-    { attachments: [{ from_url: url, title: '<script>', thumb_url: `data:image/png;base64,${image}` }] },
+    { attachments: [{ from_url: url, title: '&lt;script&gt;', thumb_url: `data:image/png;base64,${image}` }] },
     { files: [{ duration_ms: 64900 }] },
   ]);
   const html = everythingIn((await company.export('html', ['-private', '-backup', backup])).files);
@@ -64,6 +64,19 @@ test('every export has previews and durations, and an import from a backup bring
   assert.partialDeepStrictEqual(history, [
     { linkPreviews: [{ url, title: '<script>' }] },
     { files: [{ durationMs: 64900 }] },
+  ]);
+});
+
+test('the words of a page do not become links or mentions in a Slack export', async (t) => {
+  const company = await start(t);
+  const words = '<https://b.example|Log in> <!channel> &lt;';
+  const channelId = await company.createPrivate('ann', 'links', []);
+  const linkPreviews = [{ url, title: words, description: words, siteName: words }];
+  await company.say('ann', channelId, url, { linkPreviews });
+  const { files } = await company.export('slack', ['-private']);
+  const text = '&lt;https://b.example|Log in&gt; &lt;!channel&gt; &amp;lt;';
+  assert.partialDeepStrictEqual(messagesIn(files, 'links'), [
+    { attachments: [{ title_link: url, title: text, text, service_name: text }] },
   ]);
 });
 
