@@ -49,6 +49,9 @@ struct token_key {
     const struct algorithm *only; /* NULL: any that suits the type */
     bool is_private;
     struct buf public_pem;
+    /* For each algorithm that suits the key. A verification works on a copy, because OpenSSL 3
+     * searches its providers to set one up. */
+    EVP_MD_CTX *verifiers[ALGORITHM_COUNT];
 };
 
 /* With `name` NULL, returns the first one for the key. */
@@ -137,6 +140,32 @@ static int write_public_pem(EVP_PKEY *key, struct buf *out)
     return is_done && !buf_failed(out) ? 0 : ERR_NOMEM;
 }
 
+static bool set_up_verifier(EVP_MD_CTX *context, EVP_PKEY *key, const struct algorithm *algorithm)
+{
+    EVP_PKEY_CTX *options = NULL;
+    if (EVP_DigestVerifyInit_ex(context, &options, algorithm->digest, NULL, NULL, key, NULL) != 1) {
+        return false;
+    }
+    return !algorithm->is_pss ||
+           (EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) > 0 &&
+            EVP_PKEY_CTX_set_rsa_pss_saltlen(options, RSA_PSS_SALTLEN_AUTO) > 0);
+}
+
+static int create_verifiers(struct token_key *key)
+{
+    for (size_t i = 0; i < ALGORITHM_COUNT; i++) {
+        if (find_algorithm(key, algorithms[i].name) != &algorithms[i]) {
+            continue;
+        }
+        key->verifiers[i] = EVP_MD_CTX_new();
+        if (key->verifiers[i] == NULL ||
+            !set_up_verifier(key->verifiers[i], key->key, &algorithms[i])) {
+            return ERR_NOMEM;
+        }
+    }
+    return 0;
+}
+
 static bool mentions(struct bytes pem, const char *what)
 {
     return pem.size > 0 && memmem(pem.data, pem.size, what, strlen(what)) != NULL;
@@ -171,6 +200,9 @@ int token_key_adopt(EVP_PKEY *public_key, const char *algorithm, struct token_ke
     key->key = public_key;
     const char *problem = classify(key, algorithm);
     int rc = problem != NULL ? ERR_INVALID : write_public_pem(key->key, &key->public_pem);
+    if (rc == 0) {
+        rc = create_verifiers(key);
+    }
     ERR_clear_error();
     if (rc != 0) {
         *reason = problem != NULL ? problem : "out of memory";
@@ -215,6 +247,9 @@ void token_key_destroy(struct token_key *key)
     if (key == NULL) {
         return;
     }
+    for (size_t i = 0; i < ALGORITHM_COUNT; i++) {
+        EVP_MD_CTX_free(key->verifiers[i]);
+    }
     EVP_PKEY_free(key->key);
     buf_finish(&key->public_pem);
     free(key);
@@ -249,15 +284,11 @@ static bool verify_signature(const struct token *token, const struct token_key *
                              const struct algorithm *algorithm, struct bytes signature)
 {
     EVP_MD_CTX *context = EVP_MD_CTX_new();
-    EVP_PKEY_CTX *options = NULL;
-    bool is_right = context != NULL && EVP_DigestVerifyInit_ex(context, &options, algorithm->digest,
-                                                               NULL, NULL, key->key, NULL) == 1;
-    if (is_right && algorithm->is_pss) {
-        is_right = EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) > 0 &&
-                   EVP_PKEY_CTX_set_rsa_pss_saltlen(options, RSA_PSS_SALTLEN_AUTO) > 0;
-    }
-    is_right = is_right && EVP_DigestVerify(context, signature.data, signature.size,
-                                            (const uint8_t *)token->text, token->signed_size) == 1;
+    const bool is_right =
+        context != NULL &&
+        EVP_MD_CTX_copy_ex(context, key->verifiers[algorithm - algorithms]) == 1 &&
+        EVP_DigestVerify(context, signature.data, signature.size, (const uint8_t *)token->text,
+                         token->signed_size) == 1;
     EVP_MD_CTX_free(context);
     return is_right;
 }
