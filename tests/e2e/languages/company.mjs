@@ -123,6 +123,19 @@ export class Company extends Team {
     await this.call('ScheduleMessage', { message: { channelId, text: 'Пора' }, sendUnixMs: Date.now() + 3 * DAY_MS });
   }
 
+  async addCustomer() {
+    await this.call('CreateBot', { userId: 'b1', displayName: 'Магазин', roles: ['backend'] });
+    const { token } = await this.call('CreateToken', { userId: 'b1', name: 'Ключ' });
+    const shop = this.connect({ getToken: () => token });
+    const { user } = await shop.call('SetEndUser', { subject: 's1', displayName: 'Клиент' }, RETRY);
+    const { channel } = await shop.call(
+      'CreatePrivateChannel',
+      { name: 'Заказ', memberIds: ['ann', user.userId] },
+      RETRY,
+    );
+    await this.ann.send({ channelId: channel.channelId, text: 'Добрый день' });
+  }
+
   async answerShortcut() {
     await this.app.call(
       'SetView',

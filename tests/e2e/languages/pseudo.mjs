@@ -42,6 +42,7 @@ const NOT_ENGLISH = new Set(
     'um Uhr und oder UTC Tag Tage Jahre', // from Intl
     'raftogram raftogramctl ann desk ticket builds deploy Alertmanager', // names and ids
     'admin member bot sender backend monitor backup', // the roles of conf/roles.yaml
+    'OR', // in a search
     'Chrome Linux', // the device of a session
   ]
     .join(' ')
@@ -49,7 +50,7 @@ const NOT_ENGLISH = new Set(
 );
 // Ids, addresses and syntax.
 const CODE =
-  /\S*([a-z]\d|\d[a-z]|:\/\/)\S*|(?<!\S)[/@][a-z]+|\b(from|in|has|type|on|before|after):\S*|me in 20 minutes to/gi;
+  /\S*([a-z]\d|\d[a-z]|:\/\/)\S*|(?<!\S)[/@][a-z]+|\b(from|in|with|is|has|type|on|during|before|after):\S*|me in 20 minutes to|\| off/gi;
 
 const RULES = {
   ours: `[${LETTERS}]+`,

@@ -185,6 +185,7 @@ const TOURS = [
   [['scheduled', '#scheduled-list li', at('#'), '#scheduled-button']],
   [['export', '#export-dialog', at('#c1'), stallDownloads, holdPhoto, press('Save photo')]],
   [['viewer', '#image-dialog', at('#c1'), '#messages .image-button']],
+  [['document', '#document-dialog .text-page', at('#c1'), '#messages .file-card']],
   [['file', '#file-dialog menu button', at('#c1'), (walk) => at(`#file=${walk.company.fileId}`)(walk)]],
   [['group-card', '#group-card li', at('#c1'), '#messages [data-group]']],
   [['person-card', '#person-dialog', at('#/@u2')]],
@@ -323,7 +324,18 @@ const TOURS = [
     ['admin-organization', '.logo-row', '#admin-to-organization'],
     ['admin-links', '.link-pattern', press('Add a ticket link')],
     ['admin-mail', '#test-mail-form', '#admin-to-mail'],
+    ['admin-calls', '#test-calls-form', '#admin-to-calls'],
     ['admin-servers', '#server-list li', '#admin-to-servers'],
+  ],
+  [
+    ['customers', '#customers-list li', ({ company }) => company.addCustomer(), at('#'), '#customers-button'],
+    ['admin-customers', '#customer-accounts li', admin('customers')],
+  ],
+  // Somebody who is alone in a call opens no connection.
+  [
+    ['call', '#call-panel', at('#c2'), '#call-button'],
+    ['call-devices', '#call-devices', labelled('Devices|of a call')],
+    ['call-left', '#messages call-card', key('Escape'), '.call-leave'],
   ],
   [
     ['admin-holds', '#hold-list li', setHold, admin('holds')],
@@ -429,7 +441,7 @@ async function settled(page) {
     const call = client.call.bind(client);
     let pending = 0;
     client.call = (method, request, options) => {
-      if (request?.waitMs) return call(method, request, options);
+      if (request?.waitMs || method === 'WaitForCall') return call(method, request, options);
       pending += 1;
       return call(method, request, options).finally(() => {
         pending -= 1;
