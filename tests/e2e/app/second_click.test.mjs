@@ -133,7 +133,7 @@ test('a bot’s button takes the next click of a run once the bot has turned the
     await see(page, '#messages', text);
   };
   const button = (name) => page.getByRole('button', { name, exact: true });
-  await button('Next').dblclick();
+  await clickTwice(button('Next'), () => {}); // dblclick() may give both clicks one time, as a label does
   await clickTwice(button('Next'), () => turn('page 2'));
   await clickTwice(button('Go'), () => turn('page 3'));
   assert.deepEqual(await page.evaluate(() => window.taken), ['Next', 'Next', 'Next', 'Go']);
