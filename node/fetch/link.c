@@ -26,7 +26,8 @@ struct hop {
 
 static int fail(struct link_response *response, int rc, const char *text)
 {
-    (void)snprintf(response->error, sizeof(response->error), "%s", text);
+    (void)snprintf(response->error, sizeof(response->error), "%.*s",
+                   (int)sizeof(response->error) - 1, text);
     return rc;
 }
 
