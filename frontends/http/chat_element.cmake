@@ -5,14 +5,20 @@
 set(REPLACED compose/drafts compose/old_outbox groups/group_mentions lib/confusables lib/connection lib/download
              files/photo_location lib/forms lib/memory lib/obstacle lib/on_demand lib/storage_name markup/tickets
              messages/action_list people/online people/status polls/poll_view polls/polls store/overrides
-             files/documents voice/voice)
+             client/feeds files/documents lib/shortcuts messages/flags messages/thread_link voice/voice)
 # Errors of methods that the chat never calls. Their words in lib/errors.js are left out.
 set(STAFF_REASONS "CHANNEL_(ID_RESERVED|IN_TRASH|MOVED)|DEFAULT_CHANNEL|JOINS_INCOMPLETE|TRASH_FULL|GROUP_NOT_FOUND|\
 TOO_MANY_(ADDITIONS|GROUPS|SCHEDULED|GUEST_CHANNELS|EDITS)|SCHEDULED_NOT_FOUND|GUEST_ENDED|COMMAND_NOT_FOUND|\
 SEARCH_DISABLED|HOST_NOT_ALLOWED|SECOND_FACTOR_REQUIRED|PASSWORDS_DISABLED|OTHER_NAME|MESSAGE_CHANGED")
+# The beginnings of texts about what the chat cannot do, such as editing and scheduling. Its catalogs lack them.
+set(UNSHOWN_TEXTS "Edit( of |: | pending)|Write it again|Remove the preview|Jump to a date|Scheduling|\
+It is not yet scheduled|Its time has passed|You have reached your daily limit for starting")
 set(SHARED_SHEETS style messages/timeline compose/compose files/files apps/apps people/people lib/dialogs)
 # These occur in the chat's scripts, but it shows no element of such a class or id.
-set(UNSTYLED_WORDS "app|channel|check|direct-note|divider-new|field|file-box|has-player|levels|mentions|poll|unread|versions|thread-(count|last)")
+set(UNSTYLED_WORDS "about|app|channel|check|direct-note|divider-new|field|file-box|has-player|levels|mentions|poll|unread|versions")
+# The beginnings of other selectors that match nothing in it.
+set(UNUSED_SELECTORS "(kbd|[.]me){|[.]divider[.]day[> :]|:is[(][.](field|tabbed-head),|li:has[(]> [.]hit|\
+[.]icon-button<open>aria-pressed|[.]avatar[.]is-large|[.]compose-tools[.]is-open")
 set(SCOPED_GLOBALS "BroadcastChannel, HTMLElement, customElements, document, navigator, setInterval, setTimeout, window")
 
 # The characters that a list of CMake cannot hold.
@@ -58,6 +64,26 @@ function(bundle_chat stage)
   esbuild(${stage} embed/chat.js --bundle --minify --format=esm --define:import.meta.url=embeddedScope.moduleUrl
           --outfile=chat.js)
   file(READ ${stage}/chat.js code)
+  set(code "${code}" PARENT_SCOPE)
+endfunction()
+
+# In `code`, the sets of client/methods.js keep only the methods that are named elsewhere.
+function(drop_unused_methods stage)
+  file(READ ${stage}/client/methods.js methods)
+  set(pattern "new Set[(].(\"[A-Z][a-z][A-Za-z]+\",?)+.[)]")
+  string(REGEX MATCHALL "${pattern}" sets "${code}")
+  string(REGEX REPLACE "${pattern}" "" elsewhere "${code}")
+  foreach(set IN LISTS sets)
+    string(REGEX MATCHALL "\"[A-Za-z]+\"" names "${set}")
+    set(kept "")
+    foreach(name IN LISTS names)
+      string(REPLACE "\"" "'" in_source "${name}")
+      if(elsewhere MATCHES "${name}" OR NOT methods MATCHES "${in_source}")
+        string(APPEND kept "${name},")
+      endif()
+    endforeach()
+    string(REPLACE "${set}" "new Set([${kept}])" code "${code}")
+  endforeach()
   set(code "${code}" PARENT_SCOPE)
 endfunction()
 
@@ -111,7 +137,9 @@ function(write_chat_sheet stage)
   set(sheet ".page{all:initial}") # nothing is inherited from the host's page
   foreach(piece IN LISTS pieces)
     set(is_used TRUE)
-    if(piece MATCHES "^([^@{][^{]*){")
+    if(piece MATCHES "^(${UNUSED_SELECTORS})")
+      set(is_used FALSE)
+    elseif(piece MATCHES "^([^@{][^{]*){")
       check_selectors("${CMAKE_MATCH_1}")
     endif()
     if(is_used)
@@ -154,11 +182,12 @@ function(write_chat_catalogs stage out)
       if(NOT DEFINED at_${id})
         string(FIND "${code}" "${key}" at_${id})
       endif()
-      if(at_${id} GREATER_EQUAL 0)
+      if(at_${id} GREATER_EQUAL 0 AND NOT key MATCHES "^\"(${UNSHOWN_TEXTS})")
         list(APPEND used "${entry}")
       endif()
     endforeach()
     list(JOIN used "," used)
+    string(REGEX REPLACE "\n *" "" used "${used}")
     unmask(used)
     file(WRITE ${out}/embed/${catalog} "{${used}}")
   endforeach()
@@ -166,6 +195,7 @@ endfunction()
 
 function(bundle_chat_element stage out)
   bundle_chat(${stage})
+  drop_unused_methods(${stage})
   collect_words()
   write_chat_sheet(${stage})
   write_chat_symbols(${stage})

@@ -30,8 +30,12 @@ const visit = (each) => databaseWith().run('readwrite', async (rows) => {
   for (const row of await resultOf(rows.getAll(withoutPieces()))) each(row, rows);
 }).catch(() => {}); // forbidden: nothing was stored
 
+// No file is stored again until the page has reloaded. For a static field, esbuild would lower the whole class.
+let isErased = false;
+
 export class OutboxStore {
-  static isErased = false; // no file is stored again until the page has reloaded
+  static get isErased() { return isErased; }
+
   #database;
   #news = 'BroadcastChannel' in globalThis ? new BroadcastChannel(NEWS) : null;
   #removing = new Set(); // client message ids
@@ -50,7 +54,7 @@ export class OutboxStore {
 
   // Removes the entries of one subject, or all, but not those of the subjects for whom `isSpared` is true.
   static erase(subject, isSpared) {
-    OutboxStore.isErased = true;
+    isErased = true;
     return visit(({ clientMessageId, subject: owner, file }, rows) => {
       if (isSpared(owner) || (subject && owner !== subject)) return;
       if (file) rows.delete(piecesOf(file.id));
@@ -103,7 +107,7 @@ export class OutboxStore {
 
   // Resolves to whether the record is kept.
   async putFile(file) {
-    if (OutboxStore.isErased) return false;
+    if (isErased) return false;
     return this.#write((rows) => rows.put({ clientMessageId: fileKey(file.id), subject: file.subject, file })).then(() => true, () => false);
   }
 

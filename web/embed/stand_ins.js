@@ -91,6 +91,11 @@ export const recordButton = () => make('button');
 
 export const WAITING = t('Waiting for a connection…');
 export const CONFUSABLES = {}; // the cluster still tells which names are shared
+export class ChannelWatch {}
+export const threadLinkOf = () => null; // replies are shown among the other messages
+export const flagActions = () => ({});
+export const flagWords = () => [];
+export const isSingleKey = () => false;
 export const askOnline = async () => false;
 export const isOnline = () => false;
 export const pollIn = () => null; // a poll is shown as its text

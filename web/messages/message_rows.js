@@ -1,6 +1,7 @@
 // Creates the rows of stored messages and keeps them current, for the timeline and for a thread.
 import { isPrivateId, labelOf } from '../people/channel_names.js';
 import { forgetFiles } from '../files/attachments.js';
+import { flagActions, flagWords } from './flags.js';
 import { fillMessage, memberChangeElement, messageElement } from './message_view.js';
 import { references } from '../references.js';
 import { authorOf, isMemberChange, threads } from '../lib/story.js';
@@ -150,10 +151,6 @@ export class MessageRows {
     const canDelete = (this.#allows('retract') && this.isByUser(row)) || this.#allows('moderate');
     const isQuoting = target > 0 && target !== thread && !view.isDeleted;
     const flags = this.flagsOf(sequence);
-    const keeping = {
-      pin: flags && this.#allows('curate') && (flags.isPinned ? t('Unpin') : t('Pin|verb')),
-      save: flags && (flags.isSaved ? t('Remove from saved') : t('Save for later')),
-    };
     const root = thread ? 0 : Number(message.threadSequence ?? 0);
     if (view.isDeleted) this.discard(row);
     const previews = fillMessage(element, {
@@ -168,13 +165,12 @@ export class MessageRows {
         isInThread: thread > 0,
         hasThreads: threads.areApart(),
         shortcut: this.hasShortcuts,
-        ...keeping,
+        ...flagActions(flags, this.#allows('curate')),
       },
       flags: [
         this.titleOf(sequence) !== message.text && this.titleOf(sequence),
         this.#originOf(row),
-        flags?.isPinned && t('Pinned|message'),
-        flags?.isSaved && t('Saved for later|message'),
+        ...flagWords(flags),
       ]
         .filter(Boolean)
         .join(' · '),

@@ -18,6 +18,7 @@ import { aliasElement, mayHaveAlias } from './alias.js';
 import { TEXT_MAX, contentIn, hasBlocks } from './content.js';
 import { quoteExcerpt } from './excerpts.js';
 import { showReactions } from './reactions_view.js';
+import { threadLinkOf } from './thread_link.js';
 import { EVERYONE, isAddressed, isMentioned, references } from '../references.js';
 import { authorOf, isMemberChange } from '../lib/story.js';
 import { cut } from '../lib/text.js';
@@ -25,7 +26,7 @@ import { imported } from '../lib/download.js';
 import { placeFocus } from '../lib/typing_focus.js';
 import { afterChange } from '../store/effects.js';
 import { tab } from '../store/state.js';
-import { isRightToLeft, locale, t, tParts, tn } from '../languages/translate.js';
+import { isRightToLeft, locale, t, tParts } from '../languages/translate.js';
 
 const GROUP_MS = 5 * 60 * 1000; // consecutive messages of one author within this time are grouped
 const NOTE_DIR = isRightToLeft ? 'rtl' : null; // keeps a note in a text from deciding its direction
@@ -166,14 +167,6 @@ afterChange(() => tab.polls, () => {
   document.dispatchEvent(new Event('newday'));
 });
 
-function threadLinkOf({ count, hasMore, authorIds, lastUnixMs, unread }, href) {
-  return make('a', { class: 'thread-link', href },
-    ...authorIds.map((authorId) => avatar(authorId)),
-    make('span', { class: 'thread-count' }, hasMore ? tn('{count}+ replies', '{count}+ replies', count) : tn('{count} reply', '{count} replies', count)),
-    unread > 0 ? make('span', { class: 'count' }, tn('{count} new|replies', '{count} new|replies', unread)) : null,
-    hasMore ? null : make('span', { class: 'thread-last' }, ` ${t('Last reply {time}', { time: dayAndTime(lastUnixMs) })}`));
-}
-
 export function messageElement(message) {
   const authorId = authorOf(message);
   const date = new Date(Number(message.timestampUnixMs));
@@ -269,7 +262,7 @@ export function fillMessage(element, { view, place, me, isOwn = false, may = /**
     ['flags', !isDeleted && flags !== '' && flags, () => make('div', { class: 'edited is-apart flags' }, flags)],
     ['reactions', reactions.length > 0, () => make('div', { class: 'reactions' })],
     ['pending', Boolean(pending) && `${pending.note} ${pending.editId}`, () => pendingNote(pending)],
-    ['thread', threadLink !== '' && replies.count > 0 && JSON.stringify(replies), () => threadLinkOf(replies, threadLink)],
+    ['thread', threadLink !== '' && replies.count > 0 && JSON.stringify(replies), () => threadLinkOf(replies, threadLink, dayAndTime(replies.lastUnixMs))],
   ]);
   const blocks = shown.get('blocks');
   if (isRich && blocks.version !== version) botButtons.showBlocks(blocks.node, place, message, () => editedContent(view, me));
