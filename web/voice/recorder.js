@@ -141,6 +141,7 @@ export class Recorder {
     setText(this.#time, `${clock(elapsedMs - (elapsedMs % 1000))} / ${clock(DURATION_MS_MAX)}`);
     if (elapsedMs + TICK_MS >= DURATION_MS_MAX)
       this.#fail(t('The recording has reached its limit of 5 minutes. You can send it now.'));
+    else if (this.#element.closest('[inert]')) this.end(); // a panel covers the bar, so nothing shows that it records
   }
 
   /** @type {(pieces: Blob[], type: string) => void} */

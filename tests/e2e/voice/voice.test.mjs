@@ -5,6 +5,7 @@ import { after, afterEach, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { findings } from '../lib/axe.mjs';
 import { assertNoComplaints, launch, shot, WITHOUT_WORKER } from '../lib/browser.mjs';
+import { closeDetails, openDetails } from '../lib/details.mjs';
 import { RETRY, press, see } from '../lib/office.mjs';
 import { SETUP_CODE, Team, join } from '../lib/team.mjs';
 
@@ -123,15 +124,32 @@ test('discarding, leaving and a lost microphone release it, and only discarding 
   await released(4);
 });
 
-test('the buttons of the message box fit on the narrowest phone', async () => {
-  await begin({ viewport: { width: 320, height: 640 } });
+test('a panel that covers the bar ends the recording, which waits to be sent', async () => {
+  await begin();
+  await record();
+  await openDetails(page);
+  await released(1);
+  await closeDetails(page);
+  await see(page, '#upload-tray voice-player');
+  await page.click('#send-button');
+  assert.ok((await storedFile()).durationMs >= 1000);
+});
+
+test('the buttons of the message box fit on the narrowest phones', async () => {
+  await begin();
   await page.evaluate(() => document.getElementById('meeting-button').removeAttribute('hidden'));
-  const boxes = await Promise.all(
-    (await page.locator('#composer button:visible').all()).map((one) => one.boundingBox()),
-  );
-  await shot(page, 'voice-narrow');
-  for (const [i, { x, width }] of boxes.entries())
-    assert.ok(width >= 24 && x + width <= (boxes[i + 1]?.x ?? 310) + 0.5);
+  for (const screen of [320, 360]) {
+    await page.setViewportSize({ width: screen, height: 640 });
+    for (const text of ['', 'words']) {
+      await page.fill('#composer-text', text);
+      const boxes = await Promise.all(
+        (await page.locator('#composer button:visible').all()).map((one) => one.boundingBox()),
+      );
+      await shot(page, `voice-narrow-${screen}`);
+      for (const [i, { x, width }] of boxes.entries())
+        assert.ok(width >= 24 && x + width <= (boxes[i + 1]?.x ?? screen - 10) + 0.5, JSON.stringify(boxes));
+    }
+  }
 });
 
 test('a refused or missing microphone is explained', async () => {
