@@ -5,6 +5,7 @@ import { make } from '../lib/dom.js';
 import { cut } from '../lib/text.js';
 import { catalog } from './emoji.js';
 import { emojiElement } from './emoji_element.js';
+import { LONG_ADDRESS } from './links.js';
 import { Parser, withFewMarks } from './parser.js';
 
 /**
@@ -31,8 +32,16 @@ const SOURCE_MAX = 65536; // UTF-16 units that are read: a mark may end far beyo
 const LEAD_MAX = 60; // before the first match
 const ELLIPSIS = { text: '…' };
 
-/** @type {(parser: Parser, afterQuote?: string) => Run[]} */
-function runsOf(parser, afterQuote = '') {
+/** @type {(address: string, find?: Options['find']) => string} Without the middle of a long one, unless that has a match. */
+function shortAddress(address, find) {
+  const [, start, middle, end] = LONG_ADDRESS.exec(address) ?? [];
+  if (!middle || find?.(address).some(([from, to]) => to > start.length && from < start.length + middle.length))
+    return address;
+  return `${start}…${end}`;
+}
+
+/** @type {(parser: Parser, afterQuote?: string, showAddress?: (address: string) => string) => Run[]} */
+function runsOf(parser, afterQuote = '', showAddress = String) {
   /** @type {Run[]} */
   const runs = [];
   let struckDepth = 0;
@@ -50,6 +59,7 @@ function runsOf(parser, afterQuote = '') {
         addInline(meta.label, { isLabel: true, isQuiet: true });
         add(` (${meta.host})`, 'host');
       } else if (type === 'emoji') add(catalog.get(content)?.text ?? `:${content}:`, 'emoji');
+      else if (type === 'address') add(showAddress(content));
       else if (type === 'reference') add(content, type, meta);
       else add(content, type.startsWith('code_') ? 'code' : undefined);
     }
@@ -104,8 +114,11 @@ function tidied(runs, hasLines) {
 export function shorten(text, { length = LENGTH, mentioned, personOf, find, hasLines, isLiteral } = {}) {
   const isCut = text.length > SOURCE_MAX && !find;
   const source = withFewMarks(isCut ? text.slice(0, SOURCE_MAX) : text);
+  const showAddress = (/** @type {string} */ address) => (length < Infinity ? shortAddress(address, find) : address);
   const all = tidied(
-    isLiteral ? [{ text: source }] : runsOf(new Parser(source, { isCut, mentioned }), hasLines ? '' : '— '),
+    isLiteral
+      ? [{ text: source }]
+      : runsOf(new Parser(source, { isCut, mentioned }), hasLines ? '' : '— ', showAddress),
     hasLines,
   );
   const line = all.map((run) => run.text).join('');

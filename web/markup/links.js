@@ -2,6 +2,8 @@
 // than it leads to.
 
 export const LENGTH_MAX = 2048;
+// The whole host and the start of the path, what is left out, and the end.
+export const LONG_ADDRESS = /^(.*?[^:/][/?#].{10})(.{20,})(.{10})$/u;
 const ENCLOSED_MAX = 8192; // of an address in brackets, such as a dashboard's query
 const BEFORE_MAX = 40; // UTF-16 units that are examined before an address
 

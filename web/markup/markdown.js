@@ -2,6 +2,7 @@
 // HTML, so no text can do more than look different.
 import { make } from '../lib/dom.js';
 import { emojiElement } from './emoji_element.js';
+import { LONG_ADDRESS } from './links.js';
 import { Parser } from './parser.js';
 import { imported } from '../lib/download.js';
 import { isRightToLeft, t } from '../languages/translate.js';
@@ -16,8 +17,6 @@ const NEIGHBORS_MAX = 80; // UTF-16 units from a link to the host that is shown 
 const GAP_MAX = 24; // of them, between two links
 // Words with single spaces: nothing that is invisible, wide, or like the dot of a host.
 const PLAIN = /^(?: ?[\w\p{sc=Latn}\p{sc=Cyrl}\p{sc=Han}ぁ-ゖァ-ヺー、,:;#/()'&|+-]| ·(?= ))* ?$/u;
-// The whole host and the start of the path, what is left out, and the end.
-const LONG_ADDRESS = /^(.*?[^:/][/?#].{10})(.{20,})(.{10})$/u;
 const HEADING_LEVEL_MIN = 3; // below those of the page
 
 // These would show the text after them backwards. Code keeps them, for copying; its direction is isolated.

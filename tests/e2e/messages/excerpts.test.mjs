@@ -122,3 +122,13 @@ test('a checklist keeps its boxes beside a "+", unless it is a diff of boxes', (
   assert.equal(boxes('- [ ] a\n- [x] b\n+ 1 more'), 2);
   assert.equal(boxes('- [ ] a\n+ [x] a'), 0);
 });
+
+test('a long address loses its middle, but not its host, a match, or anything in a whole text', () => {
+  const url = 'https://grafana.example/d/abc123/overview?orgId=1&var-node=needle&from=now-6h&to=now';
+  const finding = (word) => ({ find: (line) => [[line.indexOf(word), line.indexOf(word) + word.length]] });
+  for (const options of [{}, finding('grafana')])
+    assert.equal(short(`see ${url}`, options), 'see https://grafana.example/d/abc123/o…-6h&to=now');
+  for (const options of [finding('needle'), { length: Infinity }]) assert.equal(short(url, options), url);
+  assert.equal(short(`\`${url}\``), `\`${url}\``);
+  assert.equal(plainText(url), url);
+});
