@@ -1,7 +1,8 @@
 // Previews of links to messages of this chat. The page reads the message as the user, so nothing is stored with the link.
 // A message that the user may not read has no preview, like one that is deleted or never existed.
 import { attachmentsElement, forgetHiddenFiles } from '../files/attachments.js';
-import { isImage } from '../files/image_cache.js';
+import { documentKind } from '../files/documents.js';
+import { isImage, isRecording } from '../files/media_types.js';
 import { promptly } from '../lib/connection.js';
 import { make } from '../lib/dom.js';
 import { excerptNodes } from '../markup/excerpt.js';
@@ -27,7 +28,7 @@ import { messageExcerpt } from './excerpts.js';
 import { dayAndTime, textNodes } from './message_view.js';
 import { t } from '../languages/translate.js';
 
-/** @typedef {{href: string, authorId: string, unixMs: number, label: string, layout?: string, words: import('../markup/excerpt.js').Run[], isReply: boolean, photos: StoredFile[], pages: import('../raftogram.js').LinkPreview[], source: import('../link_previews/preview_card.js').Source}} Card */
+/** @typedef {{href: string, authorId: string, unixMs: number, label: string, layout?: string, words: import('../markup/excerpt.js').Run[], isReply: boolean, photos: StoredFile[], files: StoredFile[], pages: import('../raftogram.js').LinkPreview[], source: import('../link_previews/preview_card.js').Source}} Card */
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
 /** @typedef {import('./message_links.js').LinkedPlace} LinkedPlace */
 /**
@@ -40,7 +41,7 @@ import { t } from '../languages/translate.js';
  * @property {number} readMs
  */
 
-const PHOTOS_MAX = 3;
+const FILES_MAX = 3; // photos, and as many that open in place
 const WORDS_MAX = 200; // characters
 // As in node/services/notices/reminded.c.
 const ONLY_LINK = /^\[[^\]\n]+\]\((http[^?# \n]+(\?forward=[\da-f]+)#[^/ \n]+\/\d+(?:\/thread\/\d+)?)\)$/;
@@ -53,6 +54,9 @@ const NOTES = {
   unavailable: t('This message is not available to you. It may be private or deleted.'),
   waiting: t('This message is shown once you are connected.'),
 };
+
+/** @param {StoredFile} file */
+const opensInPlace = (file) => !isImage(file) && (isRecording(file) || documentKind(file));
 
 /** @param {ReturnType<Story['of']>} view */
 const wordsOf = (view) => messageExcerpt(view, WORDS_MAX, { hasExtras: true });
@@ -294,7 +298,8 @@ export class LinkPreviews {
       layout: mayHaveAlias(message) ? message.layout : undefined,
       words: [...wordsOf(view), ...forwarded.flatMap((runs) => [{ text: ' · ' }, ...runs])],
       isReply: Boolean(message.isThreadOnly),
-      photos: (message.files ?? []).filter(isImage).slice(0, PHOTOS_MAX),
+      photos: (message.files ?? []).filter(isImage).slice(0, FILES_MAX),
+      files: (message.files ?? []).filter(opensInPlace).slice(0, FILES_MAX),
       pages: asStored(contentIn(message).linkPreviews),
       source: { channelId, sequence: view.version },
     };
@@ -313,16 +318,22 @@ export class LinkPreviews {
       });
       if (!known || known.shown === JSON.stringify(cards)) continue;
       known.shown = JSON.stringify(cards);
-      const hadPhotos = box.querySelector('image-box') !== null;
-      const elements = cards.map((card) =>
-        typeof card === 'object' ? cardElement(card) : make('p', { class: 'link-preview' }, NOTES[card]),
+      const hadFiles = box.querySelector('.attachments') !== null;
+      const elements = cards.flatMap((card) =>
+        typeof card === 'object'
+          ? [cardElement(card), ...filesBelow(card)]
+          : make('p', { class: 'link-preview' }, NOTES[card]),
       );
       this.#timeline.keepingPlace(() => box.replaceChildren(...elements));
-      if (hadPhotos && !box.querySelector('image-box')) forgetHiddenFiles();
+      if (hadFiles) forgetHiddenFiles();
       this.#timeline.scheduleSettle();
     }
   }
 }
+
+/** @param {Card} card They have buttons, so they cannot be inside its link. */
+const filesBelow = ({ files }) =>
+  files.length > 0 ? [make('div', { class: 'link-preview-files' }, attachmentsElement(files))] : [];
 
 /** @param {Card} card */
 function cardElement({ href, authorId, unixMs, label, layout, words, isReply, photos, pages, source }) {

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { shot } from '../lib/browser.mjs';
 import { PHONE } from '../lib/demo.mjs';
 import { act } from '../lib/message_actions.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
@@ -110,4 +111,27 @@ test('the warning of a message that was sent at once outlasts the next one, with
   await press(page, 'Add to the channel', '#mention-sent');
   await page.locator('#mention-sent').waitFor({ state: 'hidden' });
   await scene.bob.call('ReadHistory', { channelId });
+});
+
+test('a forwarded log shows its first lines and opens, and a forwarded voice message has its player', async () => {
+  const { ann, bob } = scene;
+  for (const id of ['incident', 'summary']) await scene.channel(id);
+  const channelId = 'incident';
+  const files = await Promise.all([
+    bob.upload({ channelId, name: 'api.log', data: 'db-3 timed out\n' }),
+    bob.upload({ channelId, name: 'voice.m4a', contentType: 'audio/mp4', data: 'x', durationMs: 67000 }),
+  ]);
+  const text = 'https://grafana.example/d/abc123/overview?orgId=1&var-node=db-3&from=now-6h&to=now';
+  const { sequence } = await bob.send({ channelId, text, fileIds: files.map(({ fileId }) => fileId) });
+  const link = `${scene.team.url}?forward=${bob.clusterId.slice(0, 8)}#incident/${sequence}`;
+  await bob.send({ channelId: 'summary', text: `[Forwarded message](${link})` });
+  const page = await scene.open(ann, '#summary', { viewport: PHONE, hasTouch: true, colorScheme: 'dark' });
+  await see(page, '.link-preview-words', 'abc123/o…-6h');
+  await see(page, '.link-preview-files text-excerpt', 'db-3 timed out');
+  await see(page, '.link-preview-files voice-player', '1:07');
+  await shot(page, 'forward-files');
+  await page.click('.link-preview-files .file-card');
+  await see(page, '#document-dialog', 'db-3 timed out');
+  await bob.send({ channelId, kind: 'DELETE', targetSequence: sequence, text: '' });
+  await page.locator('#document-dialog').waitFor({ state: 'hidden' });
 });
