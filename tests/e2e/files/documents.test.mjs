@@ -66,6 +66,15 @@ test('a log shows its first lines from one short request, and all of them in the
   await see(page, 'text-excerpt', 'It is up again');
 });
 
+test('the excerpt of a tiny file shows no part of a third line', async () => {
+  const { page } = await withFiles([['tiny.txt', 'one\ntwo\nthree\nfour']]);
+  await see(page, 'text-excerpt pre', 'two');
+  const lines = await page
+    .locator('text-excerpt pre')
+    .evaluate((pre) => pre.clientHeight / Number.parseFloat(getComputedStyle(pre).lineHeight));
+  assert.equal(lines, 2);
+});
+
 test('only the files near the screen are fetched', async () => {
   const { page, sent, requests } = await withFiles(Array.from({ length: 14 }, (_, i) => [`${i}.txt`, logOf(i + 3)]));
   await page.locator(`text-excerpt[data-file-id="${sent.at(-1).fileId}"] pre`).waitFor();

@@ -54,6 +54,15 @@ test('the overview offers previews until an admin has decided, and the switch ch
   await laptop.getByText('turned link previews').first().waitFor();
 });
 
+test('three cards fit into the message box of a phone', async () => {
+  await turn(true);
+  const page = await openNew('three-cards', PHONE);
+  await page.fill(BOX, ['first', 'second', 'third'].map((name) => `${site.url}${name} `).join(''));
+  for (const name of ['first', 'second', 'third']) await see(page, IN_BOX, `About ${name}`);
+  await shot(page, 'link-previews-three');
+  assert.equal(await page.locator('.preview-tray').evaluate((tray) => tray.scrollHeight - tray.clientHeight), 0);
+});
+
 test('a pasted link shows its card, which is sent and opens that link', async () => {
   const page = await openNew('pasted', { ...PHONE, colorScheme: 'dark' });
   await paste(page, 'outage');
