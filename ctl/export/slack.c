@@ -5,6 +5,9 @@
  * slack-export-viewer 3.5.0 shows everything, but its links to attachments do not work. */
 #include "base/utc.h"
 #include "chat/attention/attention.h"
+#include "chat/profiles/profile.h"
+#include "chat/provisioning/provisioning.h"
+#include "chat/records/record_queries.h"
 #include "cli/complain.h"
 #include "export/files.h"
 #include "export/formats.h"
@@ -20,7 +23,7 @@
 #define DIRECT_MEMBERS_MAX 2              /* more are a group */
 #define LOGS_NAME "integration_logs.json" /* mmetl refuses a zip without it */
 
-enum list { LIST_CHANNELS, LIST_GROUPS, LIST_DMS, LIST_MPIMS, LIST_COUNT };
+enum slack_list { LIST_CHANNELS, LIST_GROUPS, LIST_DMS, LIST_MPIMS, LIST_COUNT };
 static const char *const list_paths[LIST_COUNT] = {"channels.json", "groups.json", "dms.json",
                                                    "mpims.json"};
 
@@ -199,7 +202,7 @@ static void append_channel(struct slack_export *slack, const struct export_conve
     slack_export_append_metadata(slack, channel->metadata);
 }
 
-static void write_list(struct slack_export *slack, enum list list)
+static void write_list(struct slack_export *slack, enum slack_list list)
 {
     static const enum export_kind kinds[LIST_COUNT] = {EXPORT_PUBLIC, EXPORT_PRIVATE, EXPORT_DIRECT,
                                                        EXPORT_DIRECT};
@@ -231,6 +234,33 @@ static void write_list(struct slack_export *slack, enum list list)
     end_list(slack, count == 0);
 }
 
+/* An empty text is left out. */
+static void set_text(struct export_source *source, json_t *object, const char *key,
+                     struct bytes text)
+{
+    if (text.size > 0) {
+        const int rc =
+            json_object_set_new(object, key, json_string(export_keep_text(source, text)));
+        (void)export_source_has_memory(source, rc == 0);
+    }
+}
+
+static void add_profile(struct export_source *source, struct bytes id, json_t *out)
+{
+    SCOPED(buf) memory = {}, provided_memory = {};
+    struct profile profile;
+    struct provisioned_user provided;
+    if (!export_source_ok(source, CHAT_READ(source->chat, &memory, &profile, profile_record, id)) ||
+        !export_source_ok(source, CHAT_READ(source->chat, &provided_memory, &provided,
+                                            provisioned_user_record, id))) {
+        return;
+    }
+    const struct bytes provided_title = provided.texts[PROVISIONED_TITLE];
+    set_text(source, out, "title", provided_title.size > 0 ? provided_title : profile.title);
+    set_text(source, out, "pronouns", profile.pronouns);
+    set_text(source, out, "phone", profile.phone);
+}
+
 static void append_person(struct slack_export *slack, const struct export_person *person,
                           const char *team_key)
 {
@@ -245,6 +275,9 @@ static void append_person(struct slack_export *slack, const struct export_person
         has_memory =
             json_object_set_new(json_object_get(record, "profile"), "guest_expiration_ts",
                                 json_integer((json_int_t)(person->guest_until_ms / 1000))) == 0;
+    }
+    if (has_memory && person->has_account) {
+        add_profile(slack->source, bytes_of_text(person->id), json_object_get(record, "profile"));
     }
     if (export_source_has_memory(slack->source, has_memory)) {
         json_append_value(&slack->zip.text, record);
@@ -307,8 +340,8 @@ void export_write_slack(struct timeline *timeline, const struct export_target *t
         write_days(&slack, json_string_value(json_array_get(slack.names, i)));
         write_files(&slack);
     }
-    const enum list end = source->selection.has_private ? LIST_COUNT : LIST_GROUPS;
-    for (enum list list = LIST_CHANNELS; list < end; list++) {
+    const enum slack_list end = source->selection.has_private ? LIST_COUNT : LIST_GROUPS;
+    for (enum slack_list list = LIST_CHANNELS; list < end; list++) {
         write_list(&slack, list);
     }
     write_people(&slack);

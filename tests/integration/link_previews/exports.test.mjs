@@ -80,6 +80,18 @@ test('the words of a page do not become links or mentions in a Slack export', as
   ]);
 });
 
+test("a Slack export has people's titles, pronouns and phones, where they have one", async (t) => {
+  const company = await start(t);
+  const profile = { title: 'SRE "on call"', pronouns: 'she/her', phone: '+49 30 1234' };
+  await company.by('ann', 'SetProfile', profile);
+  const { files } = await company.export('slack', []);
+  /** @type {{name: string, profile: object}[]} */
+  const users = JSON.parse(String(files.get('users.json')));
+  const profileOf = (/** @type {string} */ id) => users.find(({ name }) => name === id)?.profile ?? {};
+  assert.partialDeepStrictEqual(profileOf('ann'), profile);
+  assert.deepEqual(Object.keys(profileOf('bob')), ['real_name', 'display_name', 'email']);
+});
+
 test('deletion, erasesEarlier, trimming and erasure remove previews, unless a hold keeps them', async (t) => {
   const company = await start(t);
   const ways = ['deleted', 'edited', 'rewritten', 'trimmed', 'erased', 'kept'];
