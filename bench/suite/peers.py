@@ -14,7 +14,8 @@ from clusters import Failure
 from connection_clients import Result
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-RELEASES = {"etcd": "go.etcd.io/etcd/server/v3@v3.7.5", "nats-server": "github.com/nats-io/nats-server/v2@v2.15.4"}
+RELEASES = {"etcd": "go.etcd.io/etcd/server/v3@v3.7.5", "nats-server": "github.com/nats-io/nats-server/v2@v2.15.4",
+            "centrifugo": "github.com/centrifugal/centrifugo/v6@v6.9.1"}
 
 
 def run(command: list[str | pathlib.Path], folder: pathlib.Path) -> None:
