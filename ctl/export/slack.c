@@ -7,7 +7,6 @@
 #include "chat/attention/attention.h"
 #include "chat/profiles/profile.h"
 #include "chat/provisioning/provisioning.h"
-#include "chat/records/record_queries.h"
 #include "cli/complain.h"
 #include "export/files.h"
 #include "export/formats.h"
@@ -247,18 +246,18 @@ static void set_text(struct export_source *source, json_t *object, const char *k
 
 static void add_profile(struct export_source *source, struct bytes id, json_t *out)
 {
-    SCOPED(buf) memory = {}, provided_memory = {};
     struct profile profile;
-    struct provisioned_user provided;
-    if (!export_source_ok(source, CHAT_READ(source->chat, &memory, &profile, profile_record, id)) ||
-        !export_source_ok(source, CHAT_READ(source->chat, &provided_memory, &provided,
-                                            provisioned_user_record, id))) {
-        return;
+    struct bytes value = export_source_get(source, RECORD_KEY(profile_record, id));
+    if (export_source_ok(source, RECORD_DECODE(profile_record, value, &profile))) {
+        set_text(source, out, "title", profile.title);
+        set_text(source, out, "pronouns", profile.pronouns);
+        set_text(source, out, "phone", profile.phone);
     }
-    const struct bytes provided_title = provided.texts[PROVISIONED_TITLE];
-    set_text(source, out, "title", provided_title.size > 0 ? provided_title : profile.title);
-    set_text(source, out, "pronouns", profile.pronouns);
-    set_text(source, out, "phone", profile.phone);
+    struct provisioned_user provided;
+    value = export_source_get(source, RECORD_KEY(provisioned_user_record, id));
+    if (export_source_ok(source, RECORD_DECODE(provisioned_user_record, value, &provided))) {
+        set_text(source, out, "title", provided.texts[PROVISIONED_TITLE]); /* it wins */
+    }
 }
 
 static void append_person(struct slack_export *slack, const struct export_person *person,
