@@ -35,6 +35,7 @@ import { OfflineCopy } from './offline/offline_copy.js';
 import { loadSession } from './accounts/session.js';
 import { dropSecondClicks } from './lib/second_click.js';
 import { onDemand } from './lib/on_demand.js';
+import { onRestDue } from './lib/rest.js';
 import { organization } from './organization/organization.js';
 import { customEmoji } from './markup/emoji_element.js';
 import { Outbox } from './compose/outbox.js';
@@ -92,7 +93,7 @@ export const client = connect([ownSocket, ...(followPeers ? memory.nodes : [])],
 });
 client.on('identity', identified);
 client.on('hello', ({ wantsToken }) => { if (!wantsToken) identified({ subject: '' }); });
-client.on('hello', () => groups.refresh());
+onRestDue(() => groups.refresh());
 const clusterState = new ClusterState({ client });
 const health = new ClusterHealth({ client, mayAsk: () => tab.isIdentified && login.allowsOnCluster('status') });
 

@@ -393,6 +393,10 @@ export interface ChannelWatch {
   readonly hasRetentionChanged: boolean;
   /** With `defersEndUsers`: the list has left out a channel. */
   readonly hasDeferred: boolean;
+  /** With `withCursor`: it has offered the node a cursor, and is not complete yet. */
+  readonly mayResume: boolean;
+  /** Set if the node has sent only what had changed since the interruption. */
+  readonly resumed: { hasInboxChanged: boolean; hasRestChanged: boolean } | undefined;
   /** False while the list is being read, at first and after a reconnect. */
   readonly isComplete: boolean;
   readonly state: 'waiting' | 'live' | 'ended';
@@ -559,6 +563,8 @@ export interface Events {
   signOnRequired: RaftogramError;
   /** Each result of a call, and each page of a subscription, with the channel that its request names. */
   received: { channelId?: string; result: unknown };
+  /** An attempt of a call has failed for a reason that may pass. */
+  interrupted: { method: string; error: RaftogramError };
   /** One that this client does not know. */
   notification: { method: string; params: Record<string, unknown> };
 }
@@ -625,9 +631,10 @@ export class Client {
    * With `withHidden`, the changes of hidden direct channels come with `isHidden`. `channels` still leaves them out.
    * With `withPermissions`, each channel has `permissions`, and is reported again when they change.
    * With `defersEndUsers`, a channel with `hasEndUsers` is reported only once it changes.
+   * With `joinedOnly` and `withCursor`, a reconnect reports only what has changed, if the node still knows that.
    */
   watchChannels(options?: { readerId?: string; prefix?: string; joinedOnly?: boolean; badgesOnly?: boolean; withHidden?: boolean;
-    withPermissions?: boolean; defersEndUsers?: boolean }, handlers?: ChannelWatchHandlers): ChannelWatch;
+    withPermissions?: boolean; defersEndUsers?: boolean; withCursor?: boolean }, handlers?: ChannelWatchHandlers): ChannelWatch;
   unsubscribe(subscription: Subscription | ChannelWatch): void;
   wake(): void;
   close(): void;

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -29,8 +30,8 @@ type message struct {
 // session is one of a person's connections, with its two subscriptions.
 type session struct {
 	*socket
-	listed       chan int // the number of channels, once the list is complete
-	listCount    int      // negative after that
+	listed       chan listEnd
+	listCount    int // negative once the list is complete
 	isAbandoned  atomic.Bool
 	subscribing  sync.Mutex
 	subscription string
@@ -53,6 +54,7 @@ type person struct {
 	session  *session
 	online   chan struct{} // closed while the session is ready
 	visit    *visit
+	cursor   string // of the latest page of channels
 	target   object // the latest message seen, until they react to it
 	hasBadge bool   // for the message to everyone
 }
@@ -75,21 +77,23 @@ func (p *person) dial() (*session, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &session{socket: socket, listed: make(chan int, 1)}
+	s := &session{socket: socket, listed: make(chan listEnd, 1)}
 	go s.read(func(notification frame) { p.take(s, notification) })
 	return s, nil
 }
 
 // resume does what the web UI does on a new connection, and then lets the actions use it.
 func (p *person) resume(s *session) error {
-	sidebar := object{"joinedOnly": true, "badgesOnly": true, "withHidden": true, "withPermissions": true}
+	sidebar := maps.Clone(pageCalls.Watch)
+	p.locked(func() { sidebar["cursor"] = p.cursor })
 	if err := s.call("WatchChannels", sidebar, nil); err != nil {
 		return err
 	}
+	var list listEnd
 	select {
-	case count := <-s.listed:
-		if count != len(p.Attention) {
-			return fmt.Errorf("WatchChannels listed %d channels, not %d", count, len(p.Attention))
+	case list = <-s.listed:
+		if list.Resumed == nil && list.count != len(p.Attention) {
+			return fmt.Errorf("WatchChannels listed %d channels, not %d", list.count, len(p.Attention))
 		}
 	case <-s.closed:
 		return errClosed
@@ -97,6 +101,9 @@ func (p *person) resume(s *session) error {
 		return errors.New("the list of channels did not end")
 	}
 	if err := p.subscribe(s); err != nil {
+		return err
+	}
+	if err := p.loadRest(s, list); err != nil {
 		return err
 	}
 	p.locked(func() {
@@ -203,10 +210,16 @@ func (p *person) take(s *session, notification frame) {
 }
 
 func (p *person) takeChannels(s *session, params []byte) error {
+	end, err := endOf(params)
+	if err != nil {
+		return err
+	}
+	p.locked(func() { p.cursor = end.Cursor })
 	if s.listCount >= 0 {
 		s.listCount += bytes.Count(params, []byte(`{"channel":`))
-		if bytes.Contains(params, []byte(`"isComplete":true`)) {
-			s.listed <- s.listCount
+		if end.IsComplete {
+			end.count = s.listCount
+			s.listed <- end
 			s.listCount = -1
 		}
 	}
@@ -221,7 +234,7 @@ func (p *person) takeChannels(s *session, params []byte) error {
 			}
 		}
 	}
-	err := json.Unmarshal(params, &page)
+	err = json.Unmarshal(params, &page)
 	for _, change := range page.Changes {
 		if change.Unread.ChannelID == p.company.Everyone && change.Unread.Unread == "1" {
 			p.hasBadge = true

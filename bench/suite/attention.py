@@ -28,11 +28,12 @@ from clusters import Failure
 from connection_clients import Result
 from connection_servers import SPARE_CONNECTIONS, make_certificate
 from goals import SETTLE_SECONDS, Amount, Comparison, alternating
+from page_calls import Tab
 from plain_clients import Client, Service
 from private_channels import Countdown, user_id
 from private_clients import Socket, for_each, in_time
 
-ROWS = ("team", "reaction", "unread", "history")
+ROWS = ("team", "reaction", "unread", "history", "reconnect")
 PEOPLE = 5000
 PEOPLE_MIN = 1000  # a tenth of them must have more channels than one person joins
 JOINED = 30  # public channels of each person
@@ -50,6 +51,8 @@ UNREAD_READERS = 20
 ITEMS = 50  # of the thread and of the inbox that are read
 SLICES = 10  # of each method and case in a round
 SLICE_CALLS = 20
+SIDEBAR_SIZES = (55, 300)  # of the row `reconnect`; a third are direct conversations
+RECONNECTS = 20  # of each case in a round
 SIDEBAR = {"joinedOnly": True, "badgesOnly": True}  # how the web UI watches
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -185,6 +188,8 @@ class Team:
                 self.readers[channel_id].append(person)
         self.online: dict[int, Socket] = {}
         self.sessions: dict[int, ssl.SSLSession] = {}
+        self.tabs = [Tab(JOINED + DIRECT, self.joined[person][0],
+                         [user_id((person + offset) % people) for offset in range(DIRECT)]) for person in self.people]
 
     async def fill(self) -> None:
         await self.node.populate(len(self.people), self.channels)
@@ -204,11 +209,9 @@ class Team:
         await self.node.start_anew()
 
     async def come(self, person: int) -> None:
-        """What the web UI asks for before it shows a channel."""
         private_clients.SESSION.set(self.sessions.get(person))
         socket = self.online[person] = await self.node.connect(person)
-        await socket.watch(JOINED + DIRECT, SIDEBAR)
-        await socket.call("ListPreferences", {})
+        await self.tabs[person].connect(socket)
         if self.node.tls is not None:
             tls = socket.transport.get_extra_info("ssl_object")
             if person in self.sessions and not tls.session_reused:
@@ -222,6 +225,8 @@ class Team:
     async def connect(self) -> tuple[float, float]:
         """Returns the CPU time and the bytes for each person."""
         await self.leave()
+        for tab in self.tabs:
+            tab.cursor = ""
         cpu = self.node.cpu_us()
         await for_each(self.people, self.come)
         return (self.node.cpu_us() - cpu) / len(self.people), self.received_bytes() / len(self.people)
@@ -416,6 +421,36 @@ async def read_cpu_us(node: Node, socket: Socket, method: str) -> float:
             raise Failure(f"{method} returned {found} {field}, not {ITEMS}")
     return (node.cpu_us() - cpu) / SLICE_CALLS
 
+async def open_tab(node: Node, size: int) -> Tab:
+    """Of person 0, who has one unread mention, and a message in each channel."""
+    directs = size // 3
+    channels = [f"channel{number:05}" for number in range(size - directs)]
+    await node.populate(directs + 1, channels)
+    own, admin = await node.connect(0), await node.connect(-1)
+    await for_each(channels, lambda each: own.call("JoinChannel", {"channelId": each}))
+    await for_each(channels, lambda each: admin.call("SendMessage", {"channelId": each, "text": node.text}))
+    await admin.call("SendMessage", {"channelId": channels[-1], "text": f"@{user_id(0)}"})
+
+    async def talk(person: int) -> None:
+        opened = await own.call("OpenDirect", {"userIds": [user_id(person)]})
+        await own.call("SendMessage", {"channelId": opened["channel"]["channelId"], "text": node.text})
+
+    await for_each(range(1, directs + 1), talk)
+    await node.start_anew()
+    return Tab(size, channels[0], [user_id(person) for person in range(directs + 1)])
+
+async def reconnect_cpu_us(node: Node, tab: Tab, resumes: bool) -> float:
+    """Of one reconnect when nothing has changed."""
+    await tab.connect(await node.connect(0))
+    cpu = node.cpu_us()
+    for _ in range(RECONNECTS):
+        node.disconnect()
+        tab.cursor = tab.cursor if resumes else ""
+        await tab.connect(await node.connect(0))
+        if resumes and tab.resumed is None:
+            raise Failure("a cursor was not used")
+    return (node.cpu_us() - cpu) / RECONNECTS
+
 class Section(goals.Section):
     @contextlib.asynccontextmanager
     async def pair(self, row: str) -> AsyncIterator[list[Node]]:
@@ -445,6 +480,17 @@ class Section(goals.Section):
             await large.start_with_tls()
             await teams[1].connect()  # fills the caches
             return [{**each, "tlsCpuUs": await teams[1].connect_with_tls()} for each in rounds]
+
+    async def reconnect(self) -> list[Result]:
+        async with self.pair("reconnect") as nodes:
+            tabs = [await open_tab(node, size) for node, size in zip(nodes, SIDEBAR_SIZES, strict=True)]
+
+            async def measure() -> Result:
+                resumed = await medians(lambda case: reconnect_cpu_us(nodes[case], tabs[case], True), 3)
+                whole = await reconnect_cpu_us(nodes[1], tabs[1], False)
+                return {"bySize": resumed, "byCursor": [whole, resumed[1]]}
+
+            return [await measure() for _ in range(self.arguments.rounds)]
 
     async def reaction(self) -> list[Result]:
         async with self.pair("reaction") as nodes:
@@ -485,7 +531,8 @@ class Section(goals.Section):
         files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
         rows = {"team": lambda: asyncio.run(self.team()), "reaction": lambda: asyncio.run(self.reaction()),
-                "unread": lambda: asyncio.run(self.unread()), "history": lambda: asyncio.run(self.history())}
+                "unread": lambda: asyncio.run(self.unread()), "history": lambda: asyncio.run(self.history()),
+                "reconnect": lambda: asyncio.run(self.reconnect())}
         chosen = {row: rows[row] for row in ROWS if row in self.arguments.attention_rows}
         return {"people": self.arguments.people, "history": self.arguments.history,
                 **goals.run_rows("attention", chosen, say)}
@@ -515,4 +562,6 @@ REPORT = goals.Report("attention", title, [
     compare("history", "ReadThread, CPU us", "ReadThread", 1.5),
     compare("history", "ListInbox, CPU us", "ListInbox", 1.5),
     compare("history", "the first watch after a restart, CPU us", "firstWatch", 1.5),
+    compare("reconnect", "with a cursor to without, 300 channels, CPU us", "byCursor", 0.125),
+    compare("reconnect", "with a cursor, 300 channels to 55, CPU us", "bySize", 1.5),
 ])

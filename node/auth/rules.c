@@ -1,6 +1,7 @@
 /* Roles: compiled from the settings, and what they allow. */
 #include "auth/auth_internal.h"
 #include "auth/guest.h"
+#include "auth/rights_text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -192,6 +193,30 @@ uint32_t auth_cluster_rights(const struct auth_rules *rules, const struct princi
         rights |= (bits >> i & 1) != 0 ? rules->roles[i].cluster : 0;
     }
     return rights;
+}
+
+void auth_append_rights(const struct auth_rules *rules, const struct principal *principal,
+                        struct buf *out)
+{
+    const struct principal_guest *guest = principal->guest;
+    const uint8_t flags[] = {rules->is_required, rules->accounts.is_enabled,
+                             principal->standing.has_account, guest != NULL,
+                             principal_is_end_user(principal)};
+    buf_append(out, flags, sizeof(flags));
+    buf_append_u32(out, auth_cluster_rights(rules, principal));
+    for (size_t i = 0; guest != NULL && i < guest->channel_count; i++) {
+        buf_append(out, guest->channels[i].data, guest->channels[i].size + 1);
+    }
+    const uint64_t bits = guest == NULL ? bits_of(rules, principal) : 0;
+    for (size_t i = 0; i < rules->role_count; i++) {
+        for (size_t k = 0; (bits >> i & 1) != 0 && k < rules->roles[i].channel_count; k++) {
+            const struct auth_rule *rule = &rules->roles[i].channels[k];
+            buf_append_u32(out, rule->rights);
+            buf_append_byte(out, rule->is_open);
+            buf_append_u64(out, rule->size);
+            buf_append(out, rule->prefix, rule->size);
+        }
+    }
 }
 
 enum auth_decision auth_authorize(const struct auth_rules *rules, const struct principal *principal,

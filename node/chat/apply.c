@@ -12,6 +12,7 @@
 #include "chat/apply_record_access.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/channel_names/apply_names.h"
+#include "chat/channels/command_spread.h"
 #include "chat/command_type.h"
 #include "chat/conversations/summaries.h"
 #include "chat/deletions.h"
@@ -186,6 +187,7 @@ int chat_apply(struct chat *chat, uint64_t index, uint64_t term, struct bytes da
     int rc = prepare_format(chat, command_format(data),
                             has_command ? (uint64_t)command.timestamp_ms : 0);
     if (rc == 0 && has_command) {
+        command_note_spread(&chat->news, &command, index);
         chat->applier.command = &command;
         rc = apply_command(chat, type, &command, &result);
         chat->applier.command = NULL;

@@ -4,6 +4,7 @@ import { directory } from '../people/directory.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { mail } from '../mail/mail.js';
 import { onDemand } from '../lib/on_demand.js';
+import { onRestDue } from '../lib/rest.js';
 import { tabNotes } from './session.js';
 import { part } from '../lib/dom.js';
 import { followLanguage } from '../notifications/language.js';
@@ -22,7 +23,7 @@ export class AccountControls {
   #login;
   #onProfileChange;
   #prompt = new AddressPrompt(() => this.showOwn(undefined, true));
-  #loaded = { atMs: 0, roles: '' };
+  #loaded = { atMs: 0, roles: '', hello: /** @type {unknown} */ (null) };
   /** @type {import('./account_dialog.js').Options['signOn']} */
   #signOn;
   #typedAddress = tabNotes.take('address'); // its form has asked for this login
@@ -37,9 +38,11 @@ export class AccountControls {
     this.#client = client;
     this.#login = login;
     this.#onProfileChange = onProfileChange;
-    client.on('hello', () => {
+    onRestDue(() => {
+      if (this.#loaded.hello === client.hello) return;
       this.#loaded.atMs = 0;
-    }); // another node, or another configuration
+      this.loginChanged();
+    });
     part('language-button').addEventListener('click', () =>
       withLanguageDialog(({ openLanguageDialog }) => openLanguageDialog(client, Boolean(login.sessionUserId))),
     );
@@ -53,7 +56,7 @@ export class AccountControls {
 
   // A change of roles or of the configuration may demand a second factor at any time.
   async #reloadAccount() {
-    this.#loaded = { atMs: Date.now(), roles: this.#login.roles.join() };
+    this.#loaded = { atMs: Date.now(), roles: this.#login.roles.join(), hello: this.#client.hello };
     const response = await this.#client.call('WhoAmI', {}, CALL_OPTIONS).catch(() => null);
     if (!response) return;
     await mail.refresh(this.#client); // only now is the connection open: earlier, this would dial another

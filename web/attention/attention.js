@@ -8,6 +8,7 @@ import { CALL_OPTIONS } from '../lib/forms.js';
 import { isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
+import { onRestDue } from '../lib/rest.js';
 import { ThreadCount } from './thread_count.js';
 import { afterChange, derive, follow, signal, watch } from '../store/effects.js';
 import { place, session, slices, tab } from '../store/state.js';
@@ -91,7 +92,7 @@ export class Attention {
     const refresh = () => {
       if (!document.hidden) this.refresh();
     };
-    client.on('hello', () => this.refresh());
+    onRestDue(() => this.refresh());
     document.addEventListener('visibilitychange', refresh);
     setInterval(refresh, REFRESH_MS);
     afterChange(
@@ -113,7 +114,7 @@ export class Attention {
       () => timeline.redraw(),
     );
     watch(
-      () => (this.isOn && channels.hasListedJoined && !tab.isLocked ? this.threadsState : ''),
+      () => (this.isOn && channels.hasListedJoined && !tab.isLocked ? `${this.threadsState} ${tab.listings}` : ''),
       (state) => threadCount.follow(state),
     );
     afterChange(

@@ -20,8 +20,7 @@ export class ThreadCount {
   /** @param {string} state changes when the number may have; empty: it cannot be counted now */
   async follow(state) {
     this.#wanted = state;
-    if (state === '') this.#counted = '';
-    if (this.#isBusy || state === this.#counted) return;
+    if (this.#isBusy || state === '' || state === this.#counted) return;
     this.#isBusy = true;
     this.#counted = state;
     const page = await this.#client.call('ListThreads', { unreadOnly: true, limit: COUNTED_MAX }).catch(() => null); // the list shows the error

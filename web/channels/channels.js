@@ -12,6 +12,7 @@ import { InboxCount } from './inbox_count.js';
 import { movedTo } from '../make_private/moves.js';
 import { onDemand } from '../lib/on_demand.js';
 import { permits } from '../policy/permissions.js';
+import { Resumption } from './resumption.js';
 import { textBefore } from './read_marks.js';
 import { isAddressed } from '../references.js';
 import { isKnownTo, threads } from '../lib/story.js';
@@ -99,6 +100,7 @@ export class Channels {
   #person;
   #counts; // where the cluster has none
   #overlaps;
+  #resumption;
   #watch = null; // null: not started yet, or refused
   #readerId = ''; // of the watch
   #preview = null; // {channelId, watch}: the open channel, if it is not listed
@@ -140,7 +142,11 @@ export class Channels {
     });
     // Follows what was read and sent in another tab.
     window.addEventListener('storage', perFrame(() => this.#recountAll()));
-    client.on('hello', () => { if (!this.#watch) this.#startWatch(); });
+    this.#resumption = new Resumption(client);
+    client.on('hello', () => {
+      if (!this.#watch) this.#startWatch();
+      this.#resumption.connected(this.#watch);
+    });
     client.on('identity', () => { if (!this.#watch && client.state === 'open') this.#startWatch(); }); // new roles may allow it
     afterChange(() => directory.version, () => this.#renameDirects());
     client.on('leader', ({ hasQuorum }) => { if (hasQuorum) this.refresh(); });
@@ -442,10 +448,13 @@ export class Channels {
     others.replace([]);
     this.#watchPreview();
     const hasAccount = session.isJoinedOnly || undefined; // without one, replies in threads count in the channel's badge
-    this.#watch = this.#client.watchChannels({ readerId: this.#readerId, joinedOnly: hasAccount, badgesOnly: hasAccount, withHidden: hasAccount, defersEndUsers: hasAccount, withPermissions: true }, {
+    this.#watch = this.#client.watchChannels({ readerId: this.#readerId, joinedOnly: hasAccount, badgesOnly: hasAccount, withHidden: hasAccount, defersEndUsers: hasAccount, withCursor: hasAccount, withPermissions: true }, {
       onState: () => { tab.isListed = false; },
       onChanges: (changes, watch) => this.#takeChanges(changes, watch),
-      onEnd: () => { this.#watch = null; },
+      onEnd: () => {
+        this.#watch = null;
+        this.#resumption.listed();
+      },
     });
   }
 
@@ -463,11 +472,12 @@ export class Channels {
     });
     const moves = ids.map((channelId, i) => [before[i], watch.channels.has(channelId) ? counts.get(channelId)?.marks : null]);
     if (this.hasListedJoined && moves.some(([from, to], i) => from && (isEqual(from, to) || (overrides.all.has(ids[i]) && from.read !== to?.read)))) tab.repeatedRows += 1;
-    this.inbox.take(session.isJoinedOnly ? watch.inboxUnread : 0, moves);
+    const hasJustListed = watch.isComplete && !tab.isListed;
+    this.inbox.take(session.isJoinedOnly ? watch.inboxUnread : 0, moves, hasJustListed ? watch.resumed?.hasInboxChanged : undefined);
     if (tab.isSwept && (hasNew || moves.some(([from, to]) => uncounted(to) - uncounted(from) >= IMPORT_MIN))) this.suspectImport();
     if (watch.hasRetentionChanged) tab.retentionChanges += 1;
     this.#takeMoves(changes);
-    const hasJustListed = watch.isComplete && !tab.isListed;
+    if (hasJustListed) this.#resumption.listed(watch);
     const missing = (hasJustListed ? listed.keys() : ids).filter((channelId) => !watch.channels.has(channelId));
     const isDeferred = (channelId) => hasJustListed && watch.hasDeferred && this.about(channelId)?.hasEndUsers;
     if (hasJustListed) {

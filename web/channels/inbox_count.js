@@ -43,12 +43,13 @@ export class InboxCount {
    * Takes a response of WatchChannels.
    * @param {number} unread
    * @param {[before: Marks, after: Marks][]} changes of its channels
+   * @param {boolean} [hasChanged] only a watch that has just resumed knows
    */
-  take(unread, changes) {
+  take(unread, changes, hasChanged) {
     const isFull = unread >= UNREAD_MAX;
-    const isCertain = unread !== session.inboxUnread || (changes.length === 0 && !isFull);
+    const isCertain = unread !== session.inboxUnread || (hasChanged ?? (changes.length === 0 && !isFull));
     session.inboxUnread = unread;
-    if (!isCertain && unread === 0) return;
+    if (!isCertain && (unread === 0 || (hasChanged === false && changes.length === 0))) return;
     const pauseMs = isFull || changes.some(mayConcernInbox) ? LIKELY_PAUSE_MS : UNLIKELY_PAUSE_MS;
     const waitMs = isCertain ? 0 : Math.min(pauseMs, this.#changedMs + pauseMs - Date.now());
     if (waitMs <= 0) this.#change();

@@ -1,6 +1,7 @@
 // What stands in place of a channel while none is open, and the hints that tell a new admin how to import and to invite people.
 import { directory } from '../people/directory.js';
 import { make, part, setText } from '../lib/dom.js';
+import { onRestDue } from '../lib/rest.js';
 import { organization } from '../organization/organization.js';
 import { isGuest } from '../guests/guests.js';
 import { tabNotes } from '../accounts/session.js';
@@ -35,7 +36,7 @@ export class Welcome {
     this.#client = client;
     this.#login = login;
     this.#channels = channels;
-    client.on('hello', () => this.#countPeople());
+    onRestDue(() => this.#countPeople());
     afterChange(
       () => [directory.version, tab.polls],
       () => {

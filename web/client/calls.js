@@ -1,5 +1,5 @@
 // The calls that wait for a connection or a response. Each is one attempt, with one deadline.
-import { ConnectionError, RpcError, Status, closedError, queueFullError, timeoutError } from './errors.js';
+import { ConnectionError, RpcError, Status, closedError, isPassing, queueFullError, timeoutError } from './errors.js';
 import { SLOW_MS } from './link_speed.js';
 import { isReading, waitOf } from './methods.js';
 import { encode } from './requests.js';
@@ -227,7 +227,9 @@ export class Calls {
    * @param {RaftogramError} error
    */
   reject(call, error) {
-    if (this.#remove(call)) call.reject(error, call);
+    if (!this.#remove(call)) return;
+    if (isPassing(error)) this.#connection.events.emit('interrupted', { method: call.method, error });
+    call.reject(error, call);
   }
 
   /** @param {Call} call */

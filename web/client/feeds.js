@@ -134,34 +134,59 @@ export class ChannelWatch extends Feed {
   hasDeferred = false; // except for some that have end users
   /** @type {Set<string>} ids from an earlier subscription that the current one has not listed yet */
   #unconfirmed = new Set();
+  /** @type {ChannelWatch['channels']} those with end users, until it is known whether the watch resumes */
+  #setAside = new Map();
+  #cursor = ''; // of the latest response
+  mayResume = false; // the current subscription has offered a cursor, and is not complete yet
+  /** @type {{hasInboxChanged: boolean, hasRestChanged: boolean} | undefined} if the node has used it */
+  resumed;
 
   /** @param {Owner} client @param {Record<string, unknown>} options @param {Handlers} handlers */
   constructor(client, options, handlers) {
     super(client, handlers);
-    const { readerId = '', prefix = '', joinedOnly, badgesOnly, withHidden, withPermissions, defersEndUsers } = options;
-    this.params = { readerId, prefix, joinedOnly, badgesOnly, withHidden, withPermissions, defersEndUsers };
+    const {
+      readerId = '',
+      prefix = '',
+      joinedOnly,
+      badgesOnly,
+      withHidden,
+      withPermissions,
+      defersEndUsers,
+      withCursor,
+    } = options;
+    this.params = { readerId, prefix, joinedOnly, badgesOnly, withHidden, withPermissions, defersEndUsers, withCursor };
   }
 
   request() {
-    return { method: 'WatchChannels', params: this.params };
+    this.mayResume = this.#cursor !== '';
+    return { method: 'WatchChannels', params: { ...this.params, cursor: this.#cursor || undefined } };
   }
 
   begin() {
     this.isComplete = false;
     // The new list will lack the deferred channels, which does not mean that they are gone.
-    if (this.params.defersEndUsers)
-      for (const [id, { channel }] of this.channels) if (channel.hasEndUsers) this.channels.delete(id);
+    for (const [id, row] of this.params.defersEndUsers ? this.channels : [])
+      if (row.channel.hasEndUsers && this.channels.delete(id)) this.#setAside.set(id, row);
     this.#unconfirmed = new Set(this.channels.keys());
   }
 
   /**
    * Returns the changes, with one more for each channel that a complete list no longer has.
    * @typedef {{channel: {channelId: string, hasEndUsers?: boolean}, unread?: object, isGone?: boolean, isHidden?: boolean}} Change
-   * @param {{changes?: Change[], isComplete?: boolean, inboxUnread?: number, hasRetentionChanged?: boolean, hasDeferred?: boolean}} page
+   * @param {{changes?: Change[], isComplete?: boolean, inboxUnread?: number, hasRetentionChanged?: boolean, hasDeferred?: boolean, cursor?: string, resumed?: Partial<ChannelWatch['resumed']>}} page
    */
-  advance({ changes = [], isComplete = false, inboxUnread = 0, hasRetentionChanged = false, hasDeferred = false }) {
-    for (const { channel } of changes) this.#unconfirmed.delete(channel.channelId);
-    const missing = isComplete ? [...this.#unconfirmed] : [];
+  advance(page) {
+    const {
+      changes = [],
+      isComplete = false,
+      inboxUnread = 0,
+      hasRetentionChanged = false,
+      hasDeferred = false,
+    } = page;
+    for (const { channel } of changes)
+      for (const ids of [this.#unconfirmed, this.#setAside]) ids.delete(channel.channelId);
+    const missing = isComplete && !page.resumed ? [...this.#unconfirmed] : [];
+    this.#cursor = page.cursor ?? '';
     /** @type {Change[]} */
     const all = [...changes, ...missing.map((channelId) => ({ channel: { channelId }, isGone: true }))];
     for (const { channel, unread, isGone, isHidden } of all) {
@@ -169,7 +194,11 @@ export class ChannelWatch extends Feed {
       else this.channels.set(channel.channelId, { channel, unread });
     }
     if (isComplete) {
+      this.resumed = page.resumed && { hasInboxChanged: false, hasRestChanged: false, ...page.resumed };
+      for (const [id, row] of page.resumed ? this.#setAside : []) this.channels.set(id, row);
+      this.#setAside.clear();
       this.#unconfirmed.clear();
+      this.mayResume = false;
       this.hasDeferred = hasDeferred;
     }
     this.isComplete ||= isComplete;

@@ -7,6 +7,7 @@ import { closeFileDialog, openFileDialog } from '../files/file_dialog.js';
 import { cancelSaves, saveBlob, toggleSave } from '../files/file_saves.js';
 import { part, setText } from '../lib/dom.js';
 import { explain, explainRefusal } from '../lib/errors.js';
+import { loadRest } from '../lib/rest.js';
 import { isPlain } from '../lib/story.js';
 import { decorate } from '../people/avatars.js';
 import { directory } from '../people/directory.js';
@@ -197,6 +198,7 @@ setText(part('timeline-edge'), t('Connecting…'));
 const client = startConnection();
 client.on('identity', identified);
 directory.start(client);
+client.on('hello', loadRest);
 startAttachments(client);
 setInterval(() => {
   tab.polls += 1; // renames the days after midnight

@@ -64,7 +64,7 @@ export class OfflineCopy {
     );
     watch(
       () => tab.isListed && !tab.isLocked,
-      (isListed) => isListed && this.#recheck(),
+      (isListed) => isListed && this.#recheck(tab.isResumed),
     );
     watch(
       () => tab.isLocked,
@@ -140,9 +140,9 @@ export class OfflineCopy {
     this.#changed();
   }
 
-  #recheck() {
+  #recheck(trustsSidebar = false) {
     this.#images.forgetAttempts();
-    if (memory.subject) this.#refresher.recheck();
+    if (memory.subject) this.#refresher.recheck(trustsSidebar);
     this.#changed();
   }
 

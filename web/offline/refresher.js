@@ -57,9 +57,12 @@ export class Refresher {
     this.#onPass = onPass;
   }
 
-  /** Reads all tails again: an erasure does not show in the sidebar. */
-  recheck() {
-    this.#reads = new Map();
+  /**
+   * Reads all tails again: an erasure does not show in the sidebar.
+   * @param {boolean} trustsSidebar there was none, so only the channels outside it are read
+   */
+  recheck(trustsSidebar) {
+    this.#reads = new Map([...this.#reads].filter(([channelId]) => trustsSidebar && slices.channels.has(channelId)));
     this.schedule();
   }
 

@@ -3,6 +3,7 @@
 import { withoutControls } from '../lib/bidi.js';
 import { make, setText } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
+import { onRestDue } from '../lib/rest.js';
 import { watch } from '../store/effects.js';
 import { session, tab } from '../store/state.js';
 
@@ -26,7 +27,7 @@ class Organization {
 
   /** @param {import('../raftogram.js').Client} client */
   start(client) {
-    client.on('hello', () => this.load(client));
+    onRestDue(() => this.load(client));
     document.addEventListener('visibilitychange', () => {
       if (!document.hidden && client.state === 'open') this.load(client);
     });

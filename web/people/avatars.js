@@ -2,6 +2,7 @@
 // author's status. Only the avatars on the screen cost a request, so the size of the team does not matter.
 import { directory } from './directory.js';
 import { make, perFrame } from '../lib/dom.js';
+import { onRestDue } from '../lib/rest.js';
 import { askOnline, isOnline } from './online.js';
 import { loadPictures, pictureOf } from './pictures.js';
 import { statusOf } from './status.js';
@@ -102,7 +103,7 @@ function poll() {
 
 setInterval(poll, POLL_MS);
 document.addEventListener('visibilitychange', poll);
-directory.client?.on('hello', poll);
+onRestDue(poll);
 
 /** @param {HTMLElement} element from avatar(), which is new or whose account may have changed */
 export function decorate(element) {

@@ -2,6 +2,7 @@
 // Without accounts, or for an id that has none, a person's name is the id. names.js renders what is here.
 import { withoutControls } from '../lib/bidi.js';
 import { isMisleading, skeletons } from '../lib/lookalike.js';
+import { onRestDue } from '../lib/rest.js';
 import { afterChange, batch } from '../store/effects.js';
 import { session, slices, tab } from '../store/state.js';
 import { sleep } from '../client/timing.js';
@@ -112,11 +113,15 @@ class Directory {
     const poll = () => {
       if (!document.hidden) this.#pollRecent();
     };
-    client.on('hello', () => this.#pollRecent());
+    onRestDue(() => this.#pollRecent());
+    client.on('hello', () => this.#due.forEach((userId) => this.#request(userId)));
     client.on('received', ({ channelId, result }) => {
       if (this.#isGuest) this.#noteAuthors(result, channelId);
     });
-    client.on('identity', ({ subject }) => this.refresh(subject, 0)); // the user may have become a guest, or a member
+    client.on('identity', ({ subject, isGuest }) => {
+      const isAsKnown = Boolean(isGuest) === Boolean(this.account(subject)?.isGuest);
+      this.refresh(subject, isAsKnown ? Infinity : 0);
+    });
     afterChange(() => tab.imports, poll);
     document.addEventListener('visibilitychange', poll);
     setInterval(poll, POLL_MS);

@@ -78,7 +78,7 @@ export function startRetentionNotices(parts) {
   const refresh = () => refreshPolicies(client);
   // The watch of the channels reports every change that follows its listing.
   watch(
-    () => tab.isListed && !tab.isLocked && [tab.retentionChanges],
+    () => tab.listings > 0 && !tab.isLocked && [tab.retentionChanges, tab.listings],
     (isDue) => isDue && refresh(),
   );
   let timer = 0;

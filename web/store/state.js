@@ -81,6 +81,8 @@ export const tab = store.record(
     confirmations: 0, // how often
     isSwept: false, // every page of the channel list has arrived
     isListed: false, // the same, since the watch last connected
+    isResumed: false, // the watch has resumed, and nothing else had to be loaded again: see lib/rest.js
+    listings: 0, // grows when the list is complete without that
     provisionalIds: /** @type {string[]} */ ([]), // see people/new_directs.js
     pushNote: '', // whether notifications arrive with the tab closed
     hasPreferences: false, // from a node

@@ -51,7 +51,7 @@ function showBadge(parts) {
       );
   });
   watch(
-    () => channels.hasListedJoined && !tab.isLocked && [tab.inboxChanges],
+    () => session.isJoinedOnly && tab.listings > 0 && !tab.isLocked && [tab.inboxChanges, tab.listings],
     (isDue) => isDue && reload(),
   );
   follow(() => {

@@ -294,7 +294,7 @@ static int add_sources(struct merge *merge)
     }
     rc = rc == 0 ? add_crowded(merge, FOLLOW_CHOSEN) : rc;
     rc = rc == 0 ? add_crowded(merge, FOLLOW_MENTIONED) : rc;
-    if (rc != 0 || !walk->reader->has_account) {
+    if (rc != 0 || !walk->reader->has_account || walk->skips_everyone) {
         return rc;
     }
     if (walk->only_life != 0) {

@@ -40,6 +40,7 @@ struct inbox_walk {
      * wanted. Others may be left out. */
     uint64_t only_life;
     uint64_t only_after;
+    bool skips_everyone; /* mentions of everyone may be left out */
     /* Finds a channel as the reader sees it. Errors: ERR_NOT_FOUND (it may not be read). */
     int (*find)(const struct inbox_walk *walk, struct bytes stored_id, struct channel_info *out);
     const void *finder; /* for `find` */

@@ -10,17 +10,14 @@ enum {
     IS_TOPIC = 1 << 2,
     HAS_SEQUENCE = 1 << 3,
     IS_MINOR = 1 << 4,
-    INBOX_SHIFT = 5,
+    IS_OWN_REST = 1 << 5,
+    INBOX_SHIFT = 6,
     HEAD_BYTES = 3
 };
 
-void chat_count_watcher(struct chat *chat, bool is_new)
+void chat_record_news(struct chat *chat)
 {
-    if (is_new) {
-        atomic_fetch_add(&chat->news.watchers, 1);
-    } else {
-        atomic_fetch_sub(&chat->news.watchers, 1);
-    }
+    atomic_store(&chat->news.watchers, true);
 }
 
 void chat_record_changes(struct chat *chat, bool is_wanted)
@@ -49,11 +46,12 @@ void channel_news_add(struct channel_news *news, struct channel_news_item item)
         return;
     }
     news->items.max_bytes = CHANNEL_NEWS_BYTES_MAX;
-    buf_append_byte(&news->items, (item.subject != NULL ? HAS_SUBJECT : 0) |
-                                      (item.may_be_gone ? MAY_BE_GONE : 0) |
-                                      (item.is_topic ? IS_TOPIC : 0) |
-                                      (item.first_sequence != 0 ? HAS_SEQUENCE : 0) |
-                                      (item.is_minor ? IS_MINOR : 0) | item.inbox << INBOX_SHIFT);
+    buf_append_byte(&news->items,
+                    (item.subject != NULL ? HAS_SUBJECT : 0) |
+                        (item.may_be_gone ? MAY_BE_GONE : 0) | (item.is_topic ? IS_TOPIC : 0) |
+                        (item.first_sequence != 0 ? HAS_SEQUENCE : 0) |
+                        (item.is_minor ? IS_MINOR : 0) | (item.is_own_rest ? IS_OWN_REST : 0) |
+                        item.inbox << INBOX_SHIFT);
     buf_append_u16(&news->items, (uint16_t)item.stored_id.size);
     buf_append(&news->items, item.subject, item.subject != NULL ? ACCOUNT_KEY_BYTES : 0);
     if (item.first_sequence != 0) {
@@ -62,9 +60,8 @@ void channel_news_add(struct channel_news *news, struct channel_news_item item)
     buf_append(&news->items, item.stored_id.data, item.stored_id.size);
 }
 
-static bool take(struct chat *chat, struct channel_news *news, struct buf *out)
+static bool take_locked(struct channel_news *news, struct buf *out)
 {
-    pthread_mutex_lock(&chat->lock);
     *out = news->items;
     news->items = (struct buf){0};
     if (out->size > news->published_bytes) {
@@ -81,13 +78,28 @@ static bool take(struct chat *chat, struct channel_news *news, struct buf *out)
     news->published_bytes = 0;
     news->is_lost = false;
     news->round++;
+    return is_whole;
+}
+
+static bool take(struct chat *chat, struct channel_news *news, struct buf *out)
+{
+    pthread_mutex_lock(&chat->lock);
+    const bool is_whole = take_locked(news, out);
     pthread_mutex_unlock(&chat->lock);
     return is_whole;
 }
 
-bool chat_take_news(struct chat *chat, struct buf *out)
+bool chat_take_news(struct chat *chat, struct buf *out, struct channel_news_marks *marks)
 {
-    return take(chat, &chat->news, out);
+    pthread_mutex_lock(&chat->lock);
+    const bool is_whole = take_locked(&chat->news, out);
+    if (!is_whole) { /* the items of the open batch may be lost too */
+        chat->news.marks.unknown = chat->applier.working.applied_index;
+    }
+    *marks = chat->news.marks;
+    marks->applied = chat->published.applied_index;
+    pthread_mutex_unlock(&chat->lock);
+    return is_whole;
 }
 
 bool chat_take_changes(struct chat *chat, struct buf *out)
@@ -126,6 +138,7 @@ bool channel_news_next(struct bytes *news, struct channel_news_item *out)
         .may_be_gone = (at[0] & MAY_BE_GONE) != 0,
         .is_topic = (at[0] & IS_TOPIC) != 0,
         .is_minor = (at[0] & IS_MINOR) != 0,
+        .is_own_rest = (at[0] & IS_OWN_REST) != 0,
         .inbox = at[0] >> INBOX_SHIFT,
         .first_sequence = first_sequence,
     };

@@ -26,15 +26,23 @@ struct channel_news_item {
     bool may_be_gone;        /* the channel was deleted, or the subject has left it */
     bool is_topic;           /* its topic was set; an ordinary item follows or precedes */
     bool is_minor;           /* it changes no badge: a reaction, a thread-only reply, a join */
+    bool is_own_rest;        /* it has no channel: see SPREAD_OWN_REST in command_spread.h */
     uint8_t inbox;           /* enum channel_news_inbox: the item is about inboxes alone */
     uint64_t first_sequence; /* of an arrival: the first message since the last take */
 };
 
-/* Counts a watcher in or out. Changes are recorded from the next batch on. Any thread. */
-void chat_count_watcher(struct chat *chat, bool is_new);
+/* Log indexes that go with the news. */
+struct channel_news_marks {
+    uint64_t applied; /* the news up to this entry have been taken */
+    uint64_t rest;    /* the last command with SPREAD_REST or more (command_spread.h) */
+    uint64_t unknown; /* the last one with SPREAD_UNKNOWN */
+};
+
+/* Has the news recorded from the next batch on, for good. Any thread. */
+void chat_record_news(struct chat *chat);
 /* Moves the published news to `out`, which must be empty. False: some were lost, because there were
  * too many or a snapshot has replaced the store. */
-bool chat_take_news(struct chat *chat, struct buf *out);
+bool chat_take_news(struct chat *chat, struct buf *out, struct channel_news_marks *marks);
 /* The same for the changes, which have no items about single subjects. */
 void chat_record_changes(struct chat *chat, bool is_wanted);
 bool chat_take_changes(struct chat *chat, struct buf *out);
@@ -59,6 +67,7 @@ struct channel_news {
     size_t published_bytes; /* the rest is of the open batch */
     uint64_t round;         /* grows with each take */
     bool is_lost;
+    struct channel_news_marks marks; /* only of the news; without `applied` */
 };
 
 static inline bool channel_news_is_wanted(const struct channel_news *news)

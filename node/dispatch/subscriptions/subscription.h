@@ -31,12 +31,13 @@ struct dispatch_subscription {
     /* These never change, and keep the bits of the lock apart from those of the thread. */
     struct {
         bool is_live_only : 1;
-        bool is_watcher : 1; /* `channel_id` is then the reader's id, and after it the prefix */
+        bool is_watcher : 1; /* `channel_id` is then the reader's id, the prefix and the cursor */
         bool is_joined_only : 1;
         bool is_badges_only : 1;
         bool wants_hidden : 1;
         bool defers_end_users : 1;
         bool wants_permissions : 1;
+        bool wants_cursor : 1;
     };
 
     /* The fields below belong to the reader's thread. */

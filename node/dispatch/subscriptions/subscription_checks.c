@@ -135,7 +135,7 @@ bool subscription_admit_name(const struct dispatch_subscription *subscription,
     const char *user_id = cluster_id + strlen(cluster_id) + 1;
     const bool is_own =
         caller->principal != NULL && strcmp(user_id, caller->principal->subject) == 0;
-    return user_id[0] == '\0' || is_own ||
+    return subscription->is_watcher || user_id[0] == '\0' || is_own ||
            subscription_allow_name(subscription->reader->dispatch, caller, subscription->channel_id,
                                    user_id, status);
 }

@@ -26,9 +26,6 @@ static void finish_if_closing(struct dispatch_subscription *subscription)
     subscription->events.closed(subscription->events.context);
     clients_leave(subscription->reader->dispatch->clients, subscription->client,
                   CLIENT_SUBSCRIPTION);
-    if (subscription->is_watcher) {
-        chat_count_watcher(subscription->reader->dispatch->chat, false);
-    }
     access_drop_caller(&subscription->caller);
     pthread_mutex_destroy(&subscription->lock);
     free(subscription);
@@ -328,6 +325,7 @@ int dispatch_subscribe(struct dispatch *dispatch, const struct dispatch_caller *
     bool wants_hidden = false;
     bool defers_end_users = false;
     bool wants_permissions = false;
+    bool wants_cursor = false;
     if (is_watcher) {
         Raftogram__V1__WatchChannelsRequest *watch = (void *)request;
         is_joined_only = watch->joined_only != 0;
@@ -338,6 +336,9 @@ int dispatch_subscribe(struct dispatch *dispatch, const struct dispatch_caller *
         (void)may_watch(dispatch, caller, watch, &status);
         texts.channel_id = watch->reader_id;
         texts.cluster_id = watch->prefix;
+        wants_cursor = watch->with_cursor && is_joined_only;
+        texts.presence = wants_cursor && strlen(watch->cursor) <= COMMAND_ID_BYTES_MAX;
+        texts.user_id = watch->cursor;
     } else if (!may_subscribe(dispatch, caller, query, &status)) {
         moved_amend_status(dispatch, caller, bytes_of_text(query->channel_id), &status);
     }
@@ -359,10 +360,10 @@ int dispatch_subscribe(struct dispatch *dispatch, const struct dispatch_caller *
     subscription->wants_hidden = wants_hidden;
     subscription->defers_end_users = defers_end_users;
     subscription->wants_permissions = wants_permissions;
+    subscription->wants_cursor = wants_cursor;
     subscription->reader = is_watcher ? reader_of_watchers(dispatch) : reader_pick(dispatch);
     if (is_watcher) {
-        chat_count_watcher(dispatch->chat,
-                           true); /* before the barrier, so that it misses nothing */
+        chat_record_news(dispatch->chat); /* before the barrier, so that it misses nothing */
     }
     subscription->client = client;
     subscription->events = *events;

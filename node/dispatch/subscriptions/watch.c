@@ -34,6 +34,7 @@ struct watches {
     struct ordered deferred;           /* has each kind of item once for a channel */
     struct retention_policy retention; /* as of the last sweep that had watchers */
     struct watch_keywords keywords;
+    struct watch_journal journal;
 };
 
 struct watches *watches_create(void)
@@ -44,6 +45,7 @@ struct watches *watches_create(void)
     list_init(&watches->narrow);
     list_init(&watches->due);
     watch_keywords_init(&watches->keywords, &watches->by_reader, watch_repeat);
+    watch_journal_init(&watches->journal);
     return watches;
 }
 
@@ -52,6 +54,7 @@ void watches_destroy(struct watches *watches)
     if (watches != NULL) {
         CHECK(ordered_first(&watches->by_reader) == NULL);
         keyword_table_finish(&watches->keywords.table);
+        watch_journal_finish(&watches->journal);
         free(watches);
     }
 }
@@ -59,6 +62,16 @@ void watches_destroy(struct watches *watches)
 static struct watches *watches_of(const struct watch *watch)
 {
     return watch->subscription->reader->dispatch->core->watches;
+}
+
+const struct watch_journal *watch_journal_of(const struct watch *watch)
+{
+    return &watches_of(watch)->journal;
+}
+
+bool watch_has_heard_all(const struct watch *watch)
+{
+    return ordered_first(&watches_of(watch)->deferred) == NULL;
 }
 
 void watch_make_due(struct watch *watch)
@@ -195,7 +208,7 @@ static void end_deferral(struct watch *watch, struct bytes stored_id)
     }
 }
 
-static void note(struct watch *watch, const struct channel_news_item *item)
+void watch_note(struct watch *watch, const struct channel_news_item *item)
 {
     const struct bytes id = conversation_plain_id(item->stored_id);
     if (ignores(watch, item)) {
@@ -245,7 +258,7 @@ static void note(struct watch *watch, const struct channel_news_item *item)
 
 void watch_repeat(struct watch *watch, struct bytes stored_id)
 {
-    note(watch, &(struct channel_news_item){.stored_id = stored_id});
+    watch_note(watch, &(struct channel_news_item){.stored_id = stored_id});
 }
 
 /* ---- news ---- */
@@ -262,7 +275,7 @@ static void note_at_all(struct list *watchers, const struct channel_news_item *i
         if (ignores(watch, item)) {
             break;
         }
-        note(watch, item);
+        watch_note(watch, item);
     }
 }
 
@@ -280,7 +293,7 @@ static int note_at_reader(void *context, const uint8_t key[ACCOUNT_KEY_BYTES],
     (void)member;
     for (struct ordered_node *node = ordered_seek(&telling->watches->by_reader, reader, false);
          node != NULL && bytes_has_prefix(node->key, reader); node = ordered_next(node)) {
-        note(CONTAINER_OF(node, struct watch_name, by_reader)->watch, telling->item);
+        watch_note(CONTAINER_OF(node, struct watch_name, by_reader)->watch, telling->item);
     }
     return 0;
 }
@@ -305,7 +318,7 @@ static void note_at_interests(struct dispatch *dispatch, const struct channel_ne
         if (interest->watch->subscription->is_joined_only &&
             (!conversation_is_marked(item->stored_id) || item->is_minor) &&
             (interest->is_joined || item->inbox != 0 || item->may_be_gone)) {
-            note(interest->watch, item);
+            watch_note(interest->watch, item);
         }
     }
 }
@@ -387,6 +400,9 @@ static int tell_members_or_defer(struct dispatch *dispatch, const struct channel
 static int tell(struct dispatch *dispatch, const struct channel_news_item *item)
 {
     struct telling telling = {dispatch->core->watches, item};
+    if (item->is_own_rest || ordered_first(&telling.watches->by_reader) == NULL) {
+        return 0;
+    }
     if (item->subject != NULL) {
         return note_at_reader(&telling, item->subject, NULL);
     }
@@ -440,6 +456,7 @@ static bool tell_all(struct dispatch *dispatch, struct bytes news)
     for (size_t i = 0; is_whole && i < count; i++) {
         struct bytes one = items[i];
         if ((i == 0 || !bytes_equal(one, items[i - 1])) && channel_news_next(&one, &item)) {
+            watch_journal_add(&dispatch->core->watches->journal, items[i]);
             is_whole = tell(dispatch, &item) == 0;
         }
     }
@@ -450,11 +467,14 @@ static bool tell_all(struct dispatch *dispatch, struct bytes news)
 static void take_news(struct dispatch *dispatch)
 {
     SCOPED(buf) news = {};
-    bool is_whole = chat_take_news(dispatch->chat, &news);
+    struct channel_news_marks marks;
+    bool is_whole = chat_take_news(dispatch->chat, &news, &marks);
+    watch_journal_advance(&dispatch->core->watches->journal, &marks);
     memset(dispatch->core->watches->notes, 0, sizeof(dispatch->core->watches->notes));
     memset(dispatch->core->watches->visits, 0, sizeof(dispatch->core->watches->visits));
     is_whole = is_whole && tell_all(dispatch, buf_bytes(&news));
     if (!is_whole) {
+        watch_journal_forget(&dispatch->core->watches->journal);
         fail_all(dispatch->core->watches);
     }
 }
@@ -478,9 +498,31 @@ static void check_retention(struct dispatch *dispatch)
     }
 }
 
+/* The journal begins behind the log that a node applies at its start, so that clients load
+ * everything again after a restart, which may have changed the configuration. */
+static bool has_caught_up(struct dispatch *dispatch)
+{
+    struct node_status node;
+    struct store_meta meta;
+    pthread_mutex_lock(&dispatch->core->watch_lock);
+    const bool is_attached = dispatch->node != NULL;
+    pthread_mutex_unlock(&dispatch->core->watch_lock);
+    if (!is_attached) {
+        return false;
+    }
+    node_get_status(dispatch->node, &node);
+    chat_get_meta(dispatch->chat, &meta);
+    return node.leaderless_since_ns == 0 && meta.applied_term == node.raft.term &&
+           meta.applied_index >= node.known_commit;
+}
+
 void watches_sweep(struct reader *reader, uint64_t now_ns)
 {
     struct list *due = &reader->dispatch->core->watches->due;
+    struct watch_journal *journal = &reader->dispatch->core->watches->journal;
+    if (!journal->is_started && has_caught_up(reader->dispatch)) {
+        watch_journal_start(journal, reader->dispatch->chat);
+    }
     take_news(reader->dispatch);
     if (ordered_first(&reader->dispatch->core->watches->by_reader) != NULL) {
         check_retention(reader->dispatch);
@@ -529,6 +571,7 @@ void watch_open(struct dispatch_subscription *subscription, const struct dispatc
     struct dispatch *dispatch = subscription->reader->dispatch;
     struct watch *watch = NEW(struct watch);
     if (ordered_first(&dispatch->core->watches->by_reader) == NULL) {
+        watch_journal_start(&dispatch->core->watches->journal, dispatch->chat);
         take_news(dispatch); /* what was lost before the first watcher concerns nobody */
         check_retention(dispatch);
     }
@@ -551,6 +594,7 @@ void watch_open(struct dispatch_subscription *subscription, const struct dispatc
     watch->inbox.is_stale = watch_reader_id(watch)[0] != '\0' && !watch->lister.is_personal;
     file(watch);
     subscription->watch = watch;
+    watch_resume_open(watch);
 }
 
 static bool have_same_rights(const struct channel_lister *a, const struct channel_lister *b)
@@ -570,8 +614,8 @@ static void note_difference(struct watch *watch, const struct principal_guest *g
 {
     for (size_t i = 0; i < guest->channel_count; i++) {
         if (!auth_guest_has(other, guest->channels[i])) {
-            note(watch, &(struct channel_news_item){.stored_id = guest->channels[i],
-                                                    .may_be_gone = may_be_gone});
+            watch_note(watch, &(struct channel_news_item){.stored_id = guest->channels[i],
+                                                          .may_be_gone = may_be_gone});
         }
     }
 }
@@ -600,6 +644,7 @@ void watch_renew(struct watch *watch, const struct dispatch_caller *caller)
         principal_is_guest(now.view.principal) && watch->lister.is_for_other == now.is_for_other &&
         memcmp(watch->lister.reader, now.reader, sizeof(now.reader)) == 0) {
         renew_guest(watch, &now);
+        watch_resume_renew(watch);
         return;
     }
     if (watch->phase == WATCH_FORMER) {
@@ -609,6 +654,7 @@ void watch_renew(struct watch *watch, const struct dispatch_caller *caller)
         watch->former_index = chat_applied(watch->subscription->reader->dispatch->chat);
     }
     watch->lister = now;
+    watch_resume_renew(watch);
     file(watch);
     watch->phase = WATCH_FORMER;
     buf_finish(&watch->cursor);

@@ -6,11 +6,13 @@
 #ifndef RAFTOGRAM_DISPATCH_WATCH_H
 #define RAFTOGRAM_DISPATCH_WATCH_H
 
+#include "auth/sealed.h"
 #include "chat/attention/inbox.h"
 #include "chat/channels/channel_news.h"
 #include "dispatch/keywords/keyword_table.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "dispatch/subscriptions/subscription.h"
+#include "dispatch/subscriptions/watch_journal.h"
 
 /* Of the ids that one watcher holds. Beyond it, all its channels are sent again. */
 #define WATCH_CHANGED_BYTES_MAX (32u << 10)
@@ -73,8 +75,35 @@ struct watch_inbox {
     uint32_t unread;
     bool is_stale;
     bool reads_crowded;
+    bool skips_everyone;          /* see struct inbox_walk */
     struct inbox_position newest; /* of the unread items */
     uint64_t rest_until_ns;
+};
+
+/* What a cursor holds. */
+struct watch_position {
+    uint64_t index; /* the client has the changes up to this entry; 0: not known yet */
+    uint64_t begun; /* the last entry before its stream began */
+    uint32_t inbox_unread;
+    bool has_deferred;
+};
+
+enum watch_resume_state {
+    RESUME_NONE,
+    RESUME_ASKED,   /* the request's cursor is valid */
+    RESUME_ADOPTED, /* it has its interests, and waits for the journal */
+    RESUME_DONE,
+};
+
+struct watch_resume {
+    enum watch_resume_state state;
+    bool has_key; /* it gets cursors */
+    bool has_inbox_changed;
+    bool has_rest_changed;
+    uint8_t key[SEALED_KEY_BYTES];
+    uint64_t adopted_index;
+    struct watch_position from;
+    struct watch_position position;
 };
 
 struct watch {
@@ -85,6 +114,7 @@ struct watch {
     struct list interests;
     size_t other_interest_count; /* of those that are not joined */
     struct watch_inbox inbox;
+    struct watch_resume resume;
     struct list link;     /* in one list of the watches */
     struct list due_link; /* in watches.due */
     struct channel_lister lister;
@@ -147,6 +177,11 @@ void watch_close(struct watch *watch);
 void watches_sweep(struct reader *reader, uint64_t now_ns);
 /* Has the watcher read its next page, once its interval has passed. */
 void watch_make_due(struct watch *watch);
+/* Tells the watcher of an item that concerns it. */
+void watch_note(struct watch *watch, const struct channel_news_item *item);
+/* True if it has been told all that the journal has. */
+bool watch_has_heard_all(const struct watch *watch);
+const struct watch_journal *watch_journal_of(const struct watch *watch);
 /* Has the channel sent once more. */
 void watch_repeat(struct watch *watch, struct bytes stored_id);
 /* Sorts `changed`, and keeps each id once. With `must_list`, only those that may be gone. */
@@ -173,6 +208,8 @@ void watch_keywords_init(struct watch_keywords *keywords, const struct ordered *
 /* Has the channel's new messages matched soon. Each hit calls `repeat`. */
 void watch_keywords_note(struct watch_keywords *keywords, struct dispatch *dispatch,
                          struct watch_scan *scan);
+/* Begins the scan of a joined channel that is not sent. */
+void watch_keywords_adopt(struct watch_interest *interest, struct chat *chat);
 /* For a joined channel, before it is sent: begins its scan, and drops a hit that does not count. */
 void watch_keywords_follow(struct watch_interest *interest, const struct channel_info *channel,
                            const struct reader_state *state);
@@ -183,6 +220,27 @@ void watch_keywords_follow(struct watch_interest *interest, const struct channel
  * Errors: those of the store. */
 [[nodiscard]] int watch_count_inbox(struct watch *watch, const struct chat_reader *reader,
                                     bool *has_changed);
+
+/* ---- watch_cursor.c ---- */
+
+/* Sets resume.key. False: this watcher gets no cursors. */
+bool watch_cursor_derive_key(struct watch *watch);
+/* Appends the cursor of resume.position, terminated. Errors: ERR_NOMEM. */
+[[nodiscard]] int watch_cursor_write(const struct watch *watch, struct buf *out);
+/* False: it is of another cluster, release, reader or request, of other permissions, or none. */
+bool watch_cursor_read(const struct watch *watch, struct bytes text, struct watch_position *out);
+
+/* ---- watch_resume.c ---- */
+
+/* Reads the request's cursor. */
+void watch_resume_open(struct watch *watch);
+/* After the watcher's rights have changed. */
+void watch_resume_renew(struct watch *watch);
+/* Comes before each page. It ends in WATCH_CHANGES if the cursor can be used.
+ * Errors: ERR_BUSY (call again after the next sweep), those of the store. */
+[[nodiscard]] int watch_resume_step(struct watch *watch, const struct chat_reader *reader);
+/* Moves the position behind the page that has just been built. False: that has no cursor. */
+bool watch_resume_advance(struct watch *watch);
 
 /* ---- watch_pages.c ---- */
 

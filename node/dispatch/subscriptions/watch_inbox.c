@@ -57,6 +57,7 @@ int watch_count_inbox(struct watch *watch, const struct chat_reader *reader, boo
     }
     struct counting counting = {.watch = watch};
     struct inbox_walk walk = {.scope = INBOX_SOME_UNREAD,
+                              .skips_everyone = inbox->skips_everyone,
                               .take = take,
                               .note_channel = note_channel,
                               .context = &counting};

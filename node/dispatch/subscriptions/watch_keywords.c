@@ -81,6 +81,17 @@ void watch_keywords_note(struct watch_keywords *keywords, struct dispatch *dispa
     }
 }
 
+void watch_keywords_adopt(struct watch_interest *interest, struct chat *chat)
+{
+    struct watch_scan *scan = watch_scan_of(interest);
+    struct channel_info channel;
+    if (scan->life == 0 && chat_find_channel(chat, scan->stored_id, &channel) == 0) {
+        scan->life = channel_info_life(&channel);
+        scan->after = channel.last_sequence;
+    }
+    interest->keyword_life = scan->life;
+}
+
 void watch_keywords_follow(struct watch_interest *interest, const struct channel_info *channel,
                            const struct reader_state *state)
 {

@@ -365,6 +365,71 @@ static struct message_page *encode(const Raftogram__V1__WatchChannelsResponse *r
     return dispatch_page_of_text(&text, format);
 }
 
+/* Errors: ERR_BUSY (a resumed watcher waits for the journal), those of the store. */
+static int fill_draft(struct draft *draft, bool *has_inbox_changed)
+{
+    struct watch *watch = draft->watch;
+    int rc = chat_find_reader(draft->dispatch->chat, bytes_of_text(watch_reader_id(watch)),
+                              watch->lister.is_limited, &draft->reader);
+    rc = rc == 0 ? watch_resume_step(watch, &draft->reader) : rc;
+    rc = rc == 0 ? watch_count_inbox(watch, &draft->reader, has_inbox_changed) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    rc = watch->phase != WATCH_CHANGES ? add_listing(draft) : add_changes(draft);
+    buf_finish(&draft->joined.conversation);
+    return watch->has_failed ? ERR_FULL : rc == ERR_BUSY ? 0 : rc;
+}
+
+/* Messages that came during a channel's count may have lost their note as a duplicate. */
+static void repeat_overtaken(const struct draft *draft)
+{
+    for (size_t i = 0; i < draft->count; i++) {
+        const struct change *change = CONTAINER_OF(draft->changes[i], struct change, message);
+        if (change->message.unread != NULL &&
+            change->unread.last_sequence != change->info.last_sequence) {
+            watch_repeat(draft->watch, bytes_of_text(change->info.id));
+        }
+    }
+}
+
+static int make_page(struct draft *draft, bool is_completing, enum dispatch_page_format format,
+                     struct message_page **out)
+{
+    struct watch *watch = draft->watch;
+    const struct watch_resume *resume = &watch->resume;
+    Raftogram__V1__WatchChannelsResponse response = RAFTOGRAM__V1__WATCH_CHANNELS_RESPONSE__INIT;
+    Raftogram__V1__Resumption resumed = RAFTOGRAM__V1__RESUMPTION__INIT;
+    SCOPED(buf) cursor = {};
+    response.n_changes = draft->count;
+    response.changes = draft->changes;
+    response.inbox_unread = watch->inbox.unread;
+    response.is_complete = is_completing;
+    watch->is_complete |= is_completing;
+    if (is_completing && watch->has_deferred) {
+        response.deferral_case = RAFTOGRAM__V1__WATCH_CHANNELS_RESPONSE__DEFERRAL_HAS_DEFERRED;
+        response.has_deferred = true;
+    }
+    if (is_completing && resume->state == RESUME_DONE) {
+        resumed.has_inbox_changed =
+            resume->has_inbox_changed || watch->inbox.unread != resume->from.inbox_unread;
+        resumed.has_rest_changed = resume->has_rest_changed;
+        response.resumed = &resumed;
+    }
+    if (watch->has_retention_changed) {
+        response.policy_case = RAFTOGRAM__V1__WATCH_CHANNELS_RESPONSE__POLICY_HAS_RETENTION_CHANGED;
+        response.has_retention_changed = true;
+        watch->has_retention_changed = false;
+    }
+    if (watch_resume_advance(watch) && watch_cursor_write(watch, &cursor) == 0) {
+        response.position_case = RAFTOGRAM__V1__WATCH_CHANNELS_RESPONSE__POSITION_CURSOR;
+        response.cursor = (char *)cursor.data;
+    }
+    watch->sent_ns = clock_monotonic_ns(clock_system());
+    *out = encode(&response, format);
+    return *out == NULL ? ERR_NOMEM : 0;
+}
+
 int watch_read(struct watch *watch, enum dispatch_page_format format, struct message_page **out,
                bool *has_more)
 {
@@ -374,46 +439,24 @@ int watch_read(struct watch *watch, enum dispatch_page_format format, struct mes
     draft.budget = UNREAD_SLICE_COST;
     draft.bytes = draft.count = 0;
     draft.joined = (struct joined_details){0};
-    bool was_listing = watch->phase != WATCH_CHANGES;
     bool has_inbox_changed = false;
-    int rc = chat_find_reader(draft.dispatch->chat, bytes_of_text(watch_reader_id(watch)),
-                              watch->lister.is_limited, &draft.reader);
-    rc = rc == 0 ? watch_count_inbox(watch, &draft.reader, &has_inbox_changed) : rc;
-    if (rc == 0) {
-        rc = was_listing ? add_listing(&draft) : add_changes(&draft);
-    }
-    buf_finish(&draft.joined.conversation);
-    rc = watch->has_failed ? ERR_FULL : rc == ERR_BUSY ? 0 : rc;
-    Raftogram__V1__WatchChannelsResponse response = RAFTOGRAM__V1__WATCH_CHANNELS_RESPONSE__INIT;
-    response.n_changes = draft.count;
-    response.changes = draft.changes;
-    response.inbox_unread = watch->inbox.unread;
-    response.is_complete = !watch->is_complete && watch->phase == WATCH_CHANGES;
-    watch->is_complete |= response.is_complete != 0;
-    if (response.is_complete && watch->has_deferred) {
-        response.deferral_case = RAFTOGRAM__V1__WATCH_CHANNELS_RESPONSE__DEFERRAL_HAS_DEFERRED;
-        response.has_deferred = true;
-    }
-    if (watch->has_retention_changed) {
-        response.policy_case = RAFTOGRAM__V1__WATCH_CHANNELS_RESPONSE__POLICY_HAS_RETENTION_CHANGED;
-        response.has_retention_changed = true;
+    int rc = fill_draft(&draft, &has_inbox_changed);
+    *out = NULL;
+    if (rc == ERR_BUSY) {
+        watch_make_due(watch);
+        *has_more = false;
+        return 0;
     }
     *has_more = watch->phase != WATCH_CHANGES || watch->changed.size > 0 || watch->must_list;
-    *out = NULL;
+    const bool is_completing = !watch->is_complete && watch->phase == WATCH_CHANGES &&
+                               (watch->resume.state != RESUME_DONE || !*has_more);
+    repeat_overtaken(&draft);
     const bool has_news = draft.count > 0 || has_inbox_changed || watch->has_retention_changed;
-    if (rc == 0 && (has_news || response.is_complete)) {
-        watch->has_retention_changed = false;
-        *out = encode(&response, format);
-        rc = *out == NULL ? ERR_NOMEM : 0;
-        watch->sent_ns = clock_monotonic_ns(clock_system());
+    if (rc == 0 && (has_news || is_completing)) {
+        rc = make_page(&draft, is_completing, format, out);
     }
     for (size_t i = 0; i < draft.count; i++) {
         struct change *change = CONTAINER_OF(draft.changes[i], struct change, message);
-        /* Messages that came during its count may have lost their note as a duplicate. */
-        if (change->message.unread != NULL &&
-            change->unread.last_sequence != change->info.last_sequence) {
-            watch_repeat(watch, bytes_of_text(change->info.id));
-        }
         channel_row_finish(&change->row);
         free(change);
     }
