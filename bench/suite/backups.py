@@ -13,7 +13,7 @@ import statistics
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 import clusters
 import files
@@ -21,14 +21,16 @@ import goals
 import seaweedfs
 from clusters import Failure
 from connection_clients import Result
-from goals import Amount, Comparison
+from goals import Amount, Comparison, alternating
 from plain_clients import Client, Service, running
 from zipf_text import ZipfText
 
+ROWS = ("backups", "paced")
 MESSAGES = 1_000_000
 QUICK_MESSAGES = 20_000
 FILES_MIB = 1 << 10
 QUICK_FILES_MIB = 20
+PACED_MIB = 128
 CHANNELS = 50
 MORE_MESSAGES = 1000
 BATCH = 1000
@@ -41,7 +43,7 @@ CLUSTER = "/raftogram.v1.Cluster/"
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
-    group = parser.add_argument_group("the section backups")
+    group = goals.add_group(parser, "backups", ROWS)
     group.add_argument("--backup-messages", type=int, metavar="N", help=f"of the larger store ({MESSAGES})")
     group.add_argument("--backup-mib", type=int, metavar="N", help=f"its files of 1 MiB ({FILES_MIB})")
 
@@ -140,7 +142,8 @@ class Section(goals.Section):
             raise Failure(f"the backup has {restored:,} of {messages:,} messages")
         return seconds
 
-    def measure(self, store: seaweedfs.Store, name: str, text: ZipfText, size: tuple[int, int]) -> Result:
+    @contextlib.contextmanager
+    def service(self, store: seaweedfs.Store, name: str) -> Iterator[Service]:
         with store.bucket(name) as s3:
             key_file = self.bucket_folder.with_name(f"{name}.key")
             execute("age-keygen", "-o", key_file)
@@ -150,21 +153,40 @@ class Section(goals.Section):
             cluster.has_own_sessions = False
             with running(cluster, self.arguments.keep) as service:
                 self.take(service, service.leader, name)  # or the schedule would take one during the filling
-                fill(service, text, *size)
-                node = (service.leader + 1) % clusters.NODES
-                cluster.signal_node(node, signal.SIGTERM)
-                service.restart(node)
-                other = next(each for each in range(clusters.NODES) if each not in (node, service.leader))
-                term = term_of(service)
-                result = {"first": self.take_first(service, node, name)}
-                if name == "whole":
-                    self.take(service, node, name)  # of the sends beside the first
-                    for key, taker in (("same", node), ("other", other)):
-                        with contextlib.closing(service.client()) as client:
-                            send(client, text, MORE_MESSAGES)
-                        result[key] = self.take(service, taker, name)
-                return {**result, "elections": term_of(service) - term,
-                        "restore": self.restore_seconds(cluster, size[0])}
+                yield service
+
+    def measure(self, store: seaweedfs.Store, name: str, text: ZipfText, size: tuple[int, int]) -> Result:
+        with self.service(store, name) as service:
+            fill(service, text, *size)
+            node = (service.leader + 1) % clusters.NODES
+            service.cluster.signal_node(node, signal.SIGTERM)
+            service.restart(node)
+            other = next(each for each in range(clusters.NODES) if each not in (node, service.leader))
+            term = term_of(service)
+            result = {"first": self.take_first(service, node, name)}
+            if name == "whole":
+                self.take(service, node, name)  # of the sends beside the first
+                for key, taker in (("same", node), ("other", other)):
+                    with contextlib.closing(service.client()) as client:
+                        send(client, text, MORE_MESSAGES)
+                    result[key] = self.take(service, taker, name)
+            return {**result, "elections": term_of(service) - term,
+                    "restore": self.restore_seconds(service.cluster, size[0])}
+
+    def paced_round(self, store: seaweedfs.Store, text: ZipfText, number: int) -> Result:
+        """Each first backup needs a cluster of its own."""
+        result: Result = {}
+        seconds = files.SEND_SECONDS_FACTOR * self.arguments.seconds
+        for case in alternating(("quiet", "beside"), number):
+            name = f"{case}{number}"
+            with self.service(store, name) as service, contextlib.ExitStack() as stack:
+                fill(service, text, BATCH, QUICK_FILES_MIB if self.arguments.quick else PACED_MIB)
+                os.sync()
+                if case == "beside":
+                    result["p99"] = service.send(files.SEND_RATE, seconds)["p99"]
+                    result["slices"] = stack.enter_context(files.sending(service, files.SEND_RATE, seconds))
+                result[case] = self.take(service, (service.leader + 1) % clusters.NODES, name)["seconds"]
+        return result
 
     def run(self, say: Callable[[str], None]) -> Result:
         is_quick = self.arguments.quick
@@ -190,12 +212,17 @@ class Section(goals.Section):
                          "seconds": first["seconds"], "laterSeconds": whole["same"]["seconds"]}
                         for p99 in first["slices"]]
 
-            return {**document, **goals.run_rows("backups", {"backups": both}, say)}
+            def paced() -> list[Result]:
+                return [self.paced_round(store, text, number) for number in range(self.arguments.rounds)]
+
+            rows = {"backups": both, "paced": paced}
+            return {**document, **goals.run_rows("backups", {row: rows[row] for row in self.arguments.backups_rows},
+                                                 say)}
 
 
 def title(document: Result) -> str:
     return (f"The store has {document['messages']:,} messages and {document['filesMib']:,} MiB of files. The baseline "
-            "of memory and restore is a tenth of that")
+            f"of memory and restore is a tenth of that. `paced` has {PACED_MIB} MiB of files")
 
 
 REPORT = goals.Report("backups", title, [
@@ -213,4 +240,8 @@ REPORT = goals.Report("backups", title, [
     Comparison("backups", "memory during the first backup, MiB",
                lambda run: (run["tenth"]["first"]["memory"] / 2**20, run["first"]["memory"] / 2**20), 1.5, 1),
     Comparison("backups", "fetch and restore, s", lambda run: (run["tenth"]["restore"], run["restore"]), 12),
+    Comparison("paced", f"a first backup alone and beside {files.SEND_RATE} sends a second, s",
+               lambda run: (run["quiet"], run["beside"]), 1.5),
+    Comparison("paced", "sends without and during it, p99 ms",
+               lambda run: (run["p99"] / 1000, run["slices"][0] / 1000), 2),
 ])

@@ -32,7 +32,7 @@ COSTS = {
     ],
     "files": [
         Cost("upload", "ms", "an upload of 25 MiB", "ms", "for three synced local copies"),
-        Cost("sends", "uploaded meanwhile, MiB/s", "uploads beside 500 sends a second", "MiB/s"),
+        Cost("paced", "MiB/s", "an upload beside 100 sends a second", "MiB/s", "alone"),
     ],
     "backups": [
         Cost("backups", "the first backup, s",

@@ -314,7 +314,8 @@ def times_of(probe: str) -> Callable[[Result], tuple[float, float]]:
 
 
 def lines_of(row: str) -> list[Comparison | Amount]:
-    lines: list[Comparison | Amount] = [Comparison(row, f"{probe}, p99 ms", times_of(probe), 3, 1, allowance=100)
+    lines: list[Comparison | Amount] = [Comparison(row, f"{probe}, p99 ms", times_of(probe), 3, 1,
+                                                   allowance=0 if (row, probe) == ("uploads", "delivery") else 100)
                                         for probe in ((*PROBES, "push") if row == "pushes" else PROBES)]
     if row in SHIPPED_ROWS:
         lines += [Amount(row, "the others' requests refused", "othersRefused", 0, 0, is_once=True, relation="at most"),

@@ -23,15 +23,19 @@ from goals import Amount, Comparison, alternating
 from plain_clients import Client, Service, running
 from private_clients import Signer
 
-ROWS = ("sends", "upload", "tus", "download", "memory")
+ROWS = ("sends", "paced", "upload", "tus", "download", "ranges", "memory")
 FILE_MIB = 25
 QUICK_FILE_MIB = 1
 CHANNEL = "files"
 SEND_RATE = 500
+CHAT_RATE = 100  # of the messages beside a timed upload
 SEND_SECONDS_FACTOR = 3  # of --seconds: a p99 needs many sends
 UPLOADS_PER_ROUND = 3
 DOWNLOADS_PER_ROUND = 10
 READ_BYTES = 1 << 20
+VOICE_BYTES = 100_000
+RANGE_BYTES = 16_000
+RANGES_PER_ROUND = 200
 MEMORY_MIB = 512  # limits.memory, as by default
 BUSY_UPLOADS = 50
 STALLED_DOWNLOADS = 200
@@ -82,6 +86,12 @@ def download(client: Client, path: str, size: int) -> None:
         raise Failure(f"{path}: received {received} of {size} bytes")
 
 
+def download_range(client: Client, path: str, content: bytes, offset: int) -> None:
+    client.connection.request("GET", path, headers={"range": f"bytes={offset}-{offset + RANGE_BYTES - 1}"})
+    if client.connection.getresponse().read() != content[offset:offset + RANGE_BYTES]:
+        raise Failure(f"{path}: the range at {offset} has other bytes")
+
+
 def write_copies(folder: pathlib.Path, content: bytes) -> None:
     for number in range(clusters.NODES):
         with open(folder / f"copy{number}", "wb") as copy:
@@ -107,6 +117,28 @@ def uploading(service: Service, content: bytes) -> Iterator[None]:
         finally:
             is_over.set()
         uploads.result()
+
+
+@contextlib.contextmanager
+def sending(service: Service, rate: int, seconds: float) -> Iterator[list[float]]:
+    """Sends throughout the block, in slices of `seconds`. Afterwards, the list has the p99 of each in us."""
+    is_over = threading.Event()
+    slices: list[float] = []
+
+    def work() -> None:
+        while not is_over.is_set():
+            slices.append(service.send(rate, seconds)["p99"])
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool, contextlib.closing(service.client()) as client:
+        before = client.metric("messages_applied_total")
+        sends = pool.submit(work)
+        try:
+            while not sends.done() and client.metric("messages_applied_total") == before:
+                time.sleep(SAMPLE_SECONDS)
+            yield slices
+        finally:
+            is_over.set()
+        sends.result()
 
 
 def time_pair(cases: tuple[tuple[str, Callable[[], object]], tuple[str, Callable[[], object]]], count: int,
@@ -157,6 +189,23 @@ class Section(goals.Section):
             elections = max(service.metrics("term")) - term
             return [{**each, "elections": elections} for each in rounds]
 
+    def paced_round(self, service: Service, client: Client, number: int) -> Result:
+        result: Result = {}
+        for case in alternating(("alone", "beside"), number):
+            with contextlib.ExitStack() as stack:
+                if case == "beside":
+                    stack.enter_context(sending(service, CHAT_RATE, SEND_SECONDS_FACTOR * self.arguments.seconds))
+                begin = time.perf_counter()
+                ids = [upload(client, self.content) for _ in range(UPLOADS_PER_ROUND)]
+                result[case] = len(ids) * len(self.content) / (time.perf_counter() - begin)
+            client.call("SendMessage", {"channelId": CHANNEL, "fileIds": ids})
+            service.await_flush()
+        return result
+
+    def paced(self) -> list[Result]:
+        with self.service("paced") as (service, client):
+            return [self.paced_round(service, client, number) for number in range(self.arguments.rounds)]
+
     def upload(self) -> list[Result]:
         with self.service("upload") as (service, client):
             unattached: list[str] = []
@@ -199,6 +248,19 @@ class Section(goals.Section):
             rounds = [time_pair(cases, DOWNLOADS_PER_ROUND) for _ in range(self.arguments.rounds)]
             return [{case: size / seconds for case, seconds in each.items()} for each in rounds]
 
+    def ranges(self) -> list[Result]:
+        with self.service("ranges") as (service, client):
+            def reading(content: bytes, offset: int) -> Callable[[], None]:
+                path = f"/v1/files/{attach(client, upload(client, content))}"
+                return lambda: download_range(client, path, content, offset)
+
+            small = ("small", reading(self.content[:VOICE_BYTES], 0))
+            ends = (("first", reading(self.content, 0)),
+                    ("last", reading(self.content, len(self.content) - RANGE_BYTES)))
+            service.await_flush()
+            return [{end[0]: time_pair((small, end), RANGES_PER_ROUND) for end in ends}
+                    for _ in range(self.arguments.rounds)]
+
     def memory(self) -> list[Result]:
         """Once. Each upload has its own user, and together they are larger than limits.memory."""
         signer = Signer(self.folder / "keys")
@@ -234,19 +296,29 @@ class Section(goals.Section):
 
 def title(document: Result) -> str:
     return (f"Files have {document['fileBytes'] >> 20} MiB. `sends` compares {SEND_RATE} sends a second beside "
-            f"continuous uploads to without them, `upload` an upload to {clusters.NODES} synced local copies, "
-            f"`tus` /v1/uploads to /v1/files, and `download` a node to nginx. `memory` has {BUSY_UPLOADS} uploads and "
-            f"{STALLED_DOWNLOADS} stalled downloads")
+            f"continuous uploads to without them, `paced` an upload beside {CHAT_RATE} sends a second to one alone, "
+            f"`upload` an upload to {clusters.NODES} synced local copies, `tus` /v1/uploads to /v1/files, `download` "
+            f"a node to nginx, and `ranges` a file to one of {VOICE_BYTES // 1000} kB. `memory` has {BUSY_UPLOADS} "
+            f"uploads and {STALLED_DOWNLOADS} stalled downloads")
+
+
+def range_line(end: str) -> Comparison:
+    return Comparison("ranges", f"the {end} {RANGE_BYTES // 1000} kB, ms",
+                      lambda run: (run[end]["small"] * 1000, run[end][end] * 1000), 1.2)
 
 
 REPORT = goals.Report("files", title, [
     Comparison("sends", "p99 ms", lambda run: (run["quiet"] / 1000, run["busy"] / 1000), 2),
     Amount("sends", "elections", "elections", 0, 0, is_once=True, relation="at most"),
     Amount("sends", "uploaded meanwhile, MiB/s", "busyBytesPerSecond", digits=0, unit=2**20),
+    Comparison("paced", "MiB/s", lambda run: (run["alone"] / 2**20, run["beside"] / 2**20), 0.5, 0,
+               relation="at least"),
     Comparison("upload", "ms", lambda run: (run["copies"] * 1000, run["upload"] * 1000), 3, 0),
     Comparison("tus", "MiB/s", lambda run: (run["whole"] / 2**20, run["tus"] / 2**20), 0.9, 0, relation="at least"),
     Comparison("download", "MiB/s", lambda run: (run["nginx"] / 2**20, run["download"] / 2**20), 0.5, 0,
                relation="at least"),
+    range_line("first"),
+    range_line("last"),
     Comparison("memory", "`limits.memory` and peak anonymous memory, MiB",
                lambda run: (MEMORY_MIB, run["Anonymous"] / 2**20), 1, 0),
     Amount("memory", "peak RSS with the mapped store, MiB", "Rss", digits=0, unit=2**20),

@@ -19,7 +19,7 @@
 /* Uploads yield for so long after a message or a failed command. */
 #define UPLOAD_YIELD_NS (250 * NS_PER_MS)
 /* A commit is slow if it takes longer than twice the fastest one, plus this. */
-#define UPLOAD_SLACK_NS (2 * NS_PER_MS)
+#define UPLOAD_SLACK_NS (3 * NS_PER_MS)
 /* The fastest commit is measured again after this, because the leader or the load may change. */
 #define UPLOAD_FASTEST_AGE_NS (5 * NS_PER_S)
 /* One chunk may follow the last after this, so that one which is stuck does not stop the others. */
