@@ -58,6 +58,7 @@ STAFF_CALLS: dict[str, tuple[str, str, Result]] = {
     "an admin's ListChannels": ("admin", "ListChannels", {"limit": 10}),
     "an admin's ListChannels with a query": ("admin", "ListChannels",
                                              {"kinds": ["PUBLIC", "PRIVATE"], "query": "team"}),
+    "an admin's ListChannels of DIRECT": ("admin", "ListChannels", {"kinds": ["DIRECT"]}),
     "an admin's ListUnread": ("admin", "ListUnread", {}),
     "an admin's ListUsers": ("admin", "ListUsers", {}),
     "an admin's GetActivity": ("admin", "GetActivity", {}),

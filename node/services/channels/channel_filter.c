@@ -149,6 +149,9 @@ static int list_indexed(void *context, struct bytes after, struct bytes prefix, 
 {
     const struct indexed_source *source = context;
     const struct channel_filter *filter = source->filter;
+    if (filter->has_direct) {
+        return private_index_list(filter->private_index, PRIVATE_DIRECT, after, prefix, limit, out);
+    }
     SCOPED(buf) own = {};
     const enum private_list list =
         filter->skips_end_users ? PRIVATE_NOT_DIRECT_WITHOUT_END_USERS : PRIVATE_NOT_DIRECT;
@@ -166,9 +169,9 @@ static int list_indexed(void *context, struct bytes after, struct bytes prefix, 
     return rc == 0 && buf_failed(out) ? ERR_NOMEM : rc;
 }
 
-static int list_without_direct(const struct channel_filter *filter,
-                               const struct channel_lister *lister, struct bytes after,
-                               struct channel_candidates *out)
+/* For a filter that wants either private or direct channels. */
+static int list_one_kind(const struct channel_filter *filter, const struct channel_lister *lister,
+                         struct bytes after, struct channel_candidates *out)
 {
     struct channel_lister indexed = *lister;
     indexed.list_private = list_indexed;
@@ -189,8 +192,8 @@ int channel_filter_list(const struct channel_filter *filter, const struct channe
         return list_of_member(filter, lister, after, out);
     }
     const bool lists_all = lister->sees_all && lister->joined_reader == NULL;
-    return lists_all && filter->has_private && !filter->has_direct
-               ? list_without_direct(filter, lister, after, out)
+    return lists_all && filter->has_private != filter->has_direct
+               ? list_one_kind(filter, lister, after, out)
                : list_by(filter, lister, after, out);
 }
 

@@ -13,10 +13,15 @@
 #define INSERTED_AT_ONCE 32 /* each may move megabytes */
 #define ENTRY_BYTES (PRIVATE_ID_BYTES + 1)
 
-static const uint64_t excluded_flags[PRIVATE_LISTS] = {
-    [PRIVATE_NOT_DIRECT] = CONVERSATION_IS_DIRECT,
-    [PRIVATE_WITHOUT_END_USERS] = CONVERSATION_HAS_END_USERS,
-    [PRIVATE_NOT_DIRECT_WITHOUT_END_USERS] = CONVERSATION_IS_DIRECT | CONVERSATION_HAS_END_USERS,
+static const struct {
+    uint64_t required;
+    uint64_t excluded;
+} list_flags[PRIVATE_LISTS] = {
+    [PRIVATE_DIRECT] = {.required = CONVERSATION_IS_DIRECT},
+    [PRIVATE_NOT_DIRECT] = {.excluded = CONVERSATION_IS_DIRECT},
+    [PRIVATE_WITHOUT_END_USERS] = {.excluded = CONVERSATION_HAS_END_USERS},
+    [PRIVATE_NOT_DIRECT_WITHOUT_END_USERS] = {.excluded = CONVERSATION_IS_DIRECT |
+                                                          CONVERSATION_HAS_END_USERS},
 };
 
 void private_index_init(struct private_index *index)
@@ -85,7 +90,8 @@ static int index_channel(struct private_ids *ids, struct chat *chat,
         return rc != 0 ? rc : ERR_CORRUPT;
     }
     for (size_t i = 0; rc == 0 && i < PRIVATE_LISTS; i++) {
-        if ((conversation.flags & excluded_flags[i]) == 0) {
+        const uint64_t required = list_flags[i].required;
+        if ((conversation.flags & (required | list_flags[i].excluded)) == required) {
             private_ids_insert(&ids->lists[i], id);
         }
         rc = buf_failed(&ids->lists[i]) ? ERR_NOMEM : 0;

@@ -11,6 +11,7 @@
 
 /* A channel stays in its lists if it gets its first end user later. */
 enum private_list {
+    PRIVATE_DIRECT,
     PRIVATE_NOT_DIRECT,
     PRIVATE_WITHOUT_END_USERS,
     PRIVATE_NOT_DIRECT_WITHOUT_END_USERS,

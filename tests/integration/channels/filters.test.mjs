@@ -61,6 +61,8 @@ test('kinds select among what the caller sees, in full pages', async () => {
   await assertListed('boss', { kinds: ['PRIVATE'] }, privates);
   await assertListed('boss', { kinds: ['PRIVATE', 'PUBLIC', 'PRIVATE'] }, [...publics, ...privates]);
   await assertListed('boss', { kinds: ['DIRECT'] }, directs, 100);
+  await assertListed('boss', { kinds: ['DIRECT', 'PUBLIC'] }, [...publics, ...directs], 100);
+  await assertListed('boss', { kinds: ['DIRECT'], prefix: ids.pair }, [ids.pair]);
   await assertListed('boss', { kinds: ['PUBLIC', 'PRIVATE', 'DIRECT'] }, [...publics, ...privates, ...directs], 1000);
   await assertListed('boss', { kinds: ['PRIVATE'], prefix: ids.shared }, [ids.shared]);
   await assertListed('boss', { kinds: ['PUBLIC', 'PRIVATE'], query: 'plans' }, privates);
