@@ -1,5 +1,5 @@
-"""The section `channels`: whether running a channel costs more with its history, and a guest more with the team's
-channels."""
+"""The section `channels`: whether running a channel costs more with its history, a guest more with the team's
+channels, and a sidebar more after an import."""
 
 import argparse
 import asyncio
@@ -16,7 +16,7 @@ from goals import SETTLE_SECONDS, Amount, Comparison, alternating
 from private_channels import user_id
 from private_clients import Socket, for_each
 
-ROWS = ("changes", "guest")
+ROWS = ("changes", "guest", "imported")
 MESSAGES = 1_000_000
 QUICK_MESSAGES = 50_000
 FEW_MESSAGES = 1000
@@ -26,6 +26,8 @@ CHANNELS = (200, 2000)
 GUEST_CHANNELS = 5
 CONNECTS = 200  # to each node in a round
 GUEST = -2
+IMPORTED_CHANNELS = 3000
+JOINED = 100  # of those
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -108,6 +110,33 @@ async def connect_ms(node: Node) -> float:
     return (socket.replied_at - begin) * 1000
 
 
+async def add_channels(node: Node, is_imported: bool) -> None:
+    await node.populate(1, [])
+    admin = await node.connect(-1)
+
+    async def add(number: int) -> None:
+        channel = {"channelId": f"channel{number:05}"}
+        members = [user_id(0)] if number % (IMPORTED_CHANNELS // JOINED) == 0 else []
+        if is_imported:
+            await admin.call("ImportChannel", {**channel, "sourceKey": f"bench:{number}", "memberIds": members})
+            return
+        await admin.call("CreateChannel", channel)
+        if members:
+            await admin.call("AddChannelMembers", {**channel, "userIds": members})
+
+    await for_each(range(IMPORTED_CHANNELS), add)
+    await node.start_anew()
+
+
+async def sidebar_ms(node: Node) -> float:
+    socket = await node.connect(0)
+    begin = time.perf_counter()
+    await socket.watch(JOINED, SIDEBAR)
+    time_ms = (time.perf_counter() - begin) * 1000
+    node.disconnect()
+    return time_ms
+
+
 class Section(people.Section):
     async def changes(self, count: int) -> list[Result]:
         with self.running("changes", 3) as team:
@@ -126,9 +155,18 @@ class Section(people.Section):
             return [{"connect and list": await medians(lambda case: connect_ms(nodes[case]), CONNECTS)}
                     for _ in range(self.arguments.rounds)]
 
+    async def imported(self) -> list[Result]:
+        with self.running("created") as created, self.running("imported") as imported:
+            nodes = (created, imported)
+            for node in nodes:
+                await add_channels(node, node is imported)
+            return [{"WatchChannels": await medians(lambda case: sidebar_ms(nodes[case]), CONNECTS)}
+                    for _ in range(self.arguments.rounds)]
+
     def run(self, say: Callable[[str], None]) -> Result:
         count = self.arguments.channel_messages or (QUICK_MESSAGES if self.arguments.quick else MESSAGES)
-        rows = {"changes": lambda: asyncio.run(self.changes(count)), "guest": lambda: asyncio.run(self.guest())}
+        rows = {"changes": lambda: asyncio.run(self.changes(count)), "guest": lambda: asyncio.run(self.guest()),
+                "imported": lambda: asyncio.run(self.imported())}
         chosen = {row: rows[row] for row in ROWS if row in self.arguments.channels_rows}
         return {"messages": count, **goals.run_rows("channels", chosen, say)}
 
@@ -138,8 +176,9 @@ def compare(row: str, name: str, goal: float) -> Comparison:
 
 
 def title(document: Result) -> str:
-    return (f"`changes` compares a channel of {document['messages']:,} messages to one of {FEW_MESSAGES:,}, and "
-            f"`guest` a guest among {CHANNELS[1]:,} channels to one among {CHANNELS[0]}")
+    return (f"`changes` compares a channel of {document['messages']:,} messages to one of {FEW_MESSAGES:,}, "
+            f"`guest` a guest among {CHANNELS[1]:,} channels to one among {CHANNELS[0]}, and `imported` a sidebar "
+            f"among {IMPORTED_CHANNELS:,} imported channels to one among created ones")
 
 
 REPORT = goals.Report("channels", title, [
@@ -147,4 +186,5 @@ REPORT = goals.Report("channels", title, [
     Amount("changes", "elections", "elections", 0, 0, is_once=True, relation="at most"),
     Amount("changes", "elections while the channels were filled", "fillElections", digits=0, is_once=True),
     compare("guest", "connect and list", 1.3),
+    compare("imported", "WatchChannels", 1.3),
 ])

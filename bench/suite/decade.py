@@ -39,6 +39,8 @@ DIRECTS = 20_000
 QUICK_DIRECTS = 1000
 FEW_PART = 10  # the small history has this many times fewer messages and direct conversations
 SIZES = ("few", "many")
+COMPACTED_MESSAGES_MIN = 50_000  # a node compacts its store after an import of so many
+COMPACTION_SECONDS = 900
 MORE_MESSAGES = 200  # before a backup
 ACCOUNTS = "/raftogram.v1.Accounts/"
 CLUSTER = "/raftogram.v1.Cluster/"
@@ -133,10 +135,15 @@ class Company:
 
     def import_export(self) -> Result:
         def move() -> None:
+            first_inode = store.stat().st_ino
             command.update(self.cost_of(lambda: self.ctl("import", "slack", self.export, "-yes")))
             search.await_index(self.service, self.tokens["admin"])
             self.service.await_flush(self.tokens["admin"])
+            if self.messages >= COMPACTED_MESSAGES_MIN:
+                clusters.await_condition("the compaction", lambda: store.stat().st_ino != first_inode,
+                                         COMPACTION_SECONDS)
 
+        store = self.cluster.work_dir(0) / "data/store/data.mdb"
         command: Result = {}
         memory = disk = 0
         with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -157,7 +164,7 @@ class Company:
     def sizes(self) -> Result:
         backup = self.cost_of(lambda: self.ctl("backup", "now", "-timeout", "1h"))
         store, index = self.bytes_in("data/store"), self.bytes_in("data/search")
-        return {"text": self.text_bytes, "store": store, "index": index,
+        return {"text": self.text_bytes, "store": store, "perMessage": store / self.messages, "index": index,
                 "log": self.bytes_in("data") - store - index, "memory": self.anonymous_bytes(),
                 "backups": self.bytes_in("backups"), "backup": backup["node"]}
 
@@ -253,6 +260,9 @@ LINES: list[goals.Line] = [
         "text": "the messages' text", "store": "the store", "index": "the search index",
         "log": "the log, and the rest of the data_dir", "backups": "the first backup",
         "memory": "anonymous memory after it"}.items()),
+    growth("size", "the store, bytes for each message", "perMessage", None),
+    Comparison("size", "the same in the larger one, to the goal of 350",
+               lambda run: (350, run["many"]["perMessage"]), 1, 0),
     growth("size", "the first backup, CPU s", "backup", None),
     *(Growth(name) for table in CALLS.values() for name in table),
     *(Growth(ADMIN_CHANNELS).of(key, 1.3, 0) for key in ("calls", "bytes")),

@@ -151,6 +151,7 @@ struct chat {
     atomic_bool has_files;
     atomic_bool has_hooks;
     atomic_uint_fast64_t hooks_index;
+    atomic_uint_fast64_t imported_count;    /* import/import_count.h */
     atomic_uint_fast64_t removal_index;     /* no member was removed after it */
     atomic_uint_fast64_t private_index;     /* no channel became private after it */
     atomic_uint_fast64_t erasure_index;     /* no message was erased without a DELETE after it */

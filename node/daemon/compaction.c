@@ -1,5 +1,5 @@
-/* Compacts the store by itself when most of a large one is free: one node at a time, the leader
- * last.
+/* Compacts the store by itself when most of a large one is free, and after a large import: one node
+ * at a time, the leader last.
  *
  * No node asks another. The wall clock gives each member a slot of its own, in turn; clocks that
  * are wrong cost speed, not safety. A leader lets a whole round of slots pass first. Slots are
@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/log.h"
+#include "chat/import/import_count.h"
 #include "daemon/reserve.h"
 
 #include <string.h>
@@ -18,6 +19,12 @@
 #define RESCUE_DELAY_NS (300 * NS_PER_MS) /* for the node to notice what the sweep has freed */
 #define RESCUE_RESTS 10 /* after a rescue the node rests so many times as long as it took */
 
+/* An import inserts its records between others, which leaves their pages half empty: about 140
+ * bytes for each message. A compaction follows if that is about a tenth of the store or more. */
+constexpr uint64_t IMPORTED_COUNT_MIN = 50000;
+constexpr uint64_t STORE_BYTES_PER_IMPORTED_MAX = 1500;
+constexpr uint64_t IMPORT_QUIET_NS = 15 * NS_PER_S; /* after which an import counts as finished */
+
 static struct store_stats get_stats(struct daemon *daemon)
 {
     struct chat_backing *backing = chat_hold_store(daemon->boot.chat);
@@ -28,15 +35,33 @@ static struct store_stats get_stats(struct daemon *daemon)
     return stats;
 }
 
+/* This compaction is optional, so it waits until it leaves space for another copy of the store. */
+static bool is_due_after_import(struct daemon *daemon, const struct store_stats *stats,
+                                uint64_t now_ns)
+{
+    struct daemon_compaction *compaction = &daemon->compaction;
+    const uint64_t count = chat_imported_count(daemon->boot.chat);
+    if (count != compaction->imported_count) {
+        compaction->imported_count = count;
+        compaction->imported_ns = now_ns;
+    }
+    struct node_volume volume;
+    return count >= IMPORTED_COUNT_MIN &&
+           count >= stats->bytes_used / STORE_BYTES_PER_IMPORTED_MAX &&
+           now_ns >= compaction->imported_ns + IMPORT_QUIET_NS &&
+           daemon_measure_volume(daemon, &volume) && volume.free_bytes / 2 >= stats->bytes_used;
+}
+
 /* Sets `slot_ms` to how long a compaction may take. */
-static bool is_worth_it(struct daemon *daemon, uint64_t *slot_ms)
+static bool is_worth_it(struct daemon *daemon, uint64_t now_ns, uint64_t *slot_ms)
 {
     const struct store_stats stats = get_stats(daemon);
     *slot_ms = SLOT_MS_MIN;
     for (uint64_t left = stats.bytes_used - stats.bytes_free; left > SLOT_BYTES; left /= 2) {
         *slot_ms *= 2;
     }
-    return stats.bytes_used >= STORE_BYTES_MIN && stats.bytes_free > stats.bytes_used / 2;
+    return is_due_after_import(daemon, &stats, now_ns) ||
+           (stats.bytes_used >= STORE_BYTES_MIN && stats.bytes_free > stats.bytes_used / 2);
 }
 
 static void compacted(void *context, int rc, const char *reason)
@@ -138,7 +163,7 @@ uint64_t daemon_consider_compaction(struct daemon *daemon, uint64_t now_ns)
     }
     compaction->next_ns = now_ns + LOOK_INTERVAL_NS;
     uint64_t slot_ms;
-    if (atomic_load(&compaction->is_running) || !is_worth_it(daemon, &slot_ms)) {
+    if (atomic_load(&compaction->is_running) || !is_worth_it(daemon, now_ns, &slot_ms)) {
         compaction->since_slot = 0;
         return compaction->next_ns;
     }
@@ -152,7 +177,8 @@ uint64_t daemon_consider_compaction(struct daemon *daemon, uint64_t now_ns)
     struct node_status status;
     node_get_status(daemon->node, &status);
     if (status.is_ready && is_early && is_turn(daemon, slot, &status)) {
-        log_info("store", "most of the store is free: compacting it", LOG_U64("slot", slot));
+        log_info("store", "compacting the store to free its unused space",
+                 LOG_STR("event", "store_compaction_due"), LOG_U64("slot", slot));
         compaction->since_slot = 0;
         begin_compaction(daemon);
     }

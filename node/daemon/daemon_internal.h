@@ -109,6 +109,9 @@ struct daemon_compaction {
     uint64_t next_ns;    /* when to look again */
     uint64_t since_slot; /* the first slot in which it was due; 0: it is not */
     uint64_t slot_ms;    /* of since_slot */
+    /* Of compactions that follow an import. */
+    uint64_t imported_count; /* chat_imported_count() at the last check */
+    uint64_t imported_ns;    /* when that changed */
     /* Of compactions that make a full node writable again. */
     uint64_t rescued_index; /* what was freed up to this entry has been dealt with */
     uint64_t rescue_ns;     /* when the last one began; 0 after it has ended */

@@ -278,6 +278,7 @@ static void import_all(struct step *step, struct buf *results)
         channel->state = before;
         chat->applier.working.message_count = message_count;
     }
+    atomic_fetch_add(&chat->imported_count, channel->state.last_sequence - before.last_sequence);
 }
 
 int apply_import_messages(struct chat *chat, const struct command *command,

@@ -1,12 +1,17 @@
 /* The commands of imports. */
+#include "chat/attention/apply_attention.h"
 #include "chat/command_type.h"
 #include "chat/import/apply_import.h"
 #include "chat/import/import.h"
 
+/* Until the joins are migrated, a person's list of channels reads all channels. Each channel takes
+ * a step of the migration, so that an import cannot leave it with thousands to go through. */
 static int create_channel(struct chat *chat, const struct command *command,
                           struct command_result *out)
 {
-    return apply_import_channel(chat, apply_index(chat), command, out);
+    const bool migrates = chat->applier.working.command_format >= COMMAND_DAILY_FORMAT;
+    const int rc = migrates ? attention_migrate_joins(chat) : 0;
+    return rc == 0 ? apply_import_channel(chat, apply_index(chat), command, out) : rc;
 }
 
 static struct command_footprint channel_footprint(const struct command *command)

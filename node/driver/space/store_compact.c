@@ -4,6 +4,7 @@
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "base/log.h"
+#include "chat/import/import_count.h"
 #include "store/batch_codec.h"
 
 #include <stdio.h>
@@ -277,6 +278,7 @@ int node_compact_store(struct node_files *files, char *reason, size_t reason_siz
     struct store_stats before, after;
     struct store *store = chat_backing_store(backing);
     store->ops->get_stats(store, &before);
+    chat_reset_imported_count(files->chat); /* an import causes one attempt, even if it fails */
     int rc = make_space(files, store, reason, reason_size);
     chat_release_store(files->chat, backing);
     if (rc == 0) {
@@ -303,7 +305,7 @@ int node_compact_store(struct node_files *files, char *reason, size_t reason_siz
     store = chat_backing_store(backing);
     store->ops->get_stats(store, &after);
     chat_release_store(files->chat, backing);
-    log_info("store", "the store is compacted", LOG_U64("bytes_before", before.bytes_used),
-             LOG_U64("bytes", after.bytes_used));
+    log_info("store", "the store is compacted", LOG_STR("event", "store_compacted"),
+             LOG_U64("bytes_before", before.bytes_used), LOG_U64("bytes", after.bytes_used));
     return 0;
 }

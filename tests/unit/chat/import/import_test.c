@@ -636,6 +636,25 @@ static void test_a_repeated_import_approves_a_name_from_before_format_12(void **
     fixture_close(&f);
 }
 
+static bool is_migrating(struct fixture *f)
+{
+    struct chat_reader reader;
+    assert_int_equal(chat_find_reader(f->chat, RAW("ann"), true, &reader), 0);
+    return reader.is_migrating;
+}
+
+static void test_an_import_finishes_the_migration_of_joins_from_format_14(void **state)
+{
+    struct fixture f;
+    open_team(&f);
+    DONE(&f, CHANNEL(1, "a", .members = LIST("ann")));
+    assert_true(is_migrating(&f));
+    DONE(&f, ((struct command){.kind = COMMAND_FINALIZE_14, .value = {"\16", 1}}));
+    DONE(&f, CHANNEL(2, "b", .members = LIST("ann")));
+    assert_false(is_migrating(&f));
+    fixture_close(&f);
+}
+
 /* Imports at least so many bytes of new messages. */
 static void import_bytes(struct fixture *f, size_t bytes)
 {
@@ -692,6 +711,7 @@ int main(void)
         cmocka_unit_test(test_a_direct_channel_with_any_message_is_refused),
         cmocka_unit_test(test_an_erased_person_stays_out_of_a_direct_channel_after_a_salvage),
         cmocka_unit_test(test_a_repeated_import_approves_a_name_from_before_format_12),
+        cmocka_unit_test(test_an_import_finishes_the_migration_of_joins_from_format_14),
         cmocka_unit_test(test_a_large_import_is_flushed_when_it_pauses_or_fills_a_generation),
         cmocka_unit_test(test_malformed_commands_are_refused),
         cmocka_unit_test(test_a_command_without_memory_leaves_nothing_behind),
