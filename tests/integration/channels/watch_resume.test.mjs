@@ -1,7 +1,7 @@
 // WatchChannels resumes from a cursor, on any node.
 // Long: each round waits for the watchers' next turn.
 import assert from 'node:assert/strict';
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { Team } from '../lib/accounts.mjs';
@@ -50,6 +50,11 @@ describe('in a cluster', () => {
     for (const node of team.cluster.nodes) await look(team, node, users.boss);
   });
   const on = (number, who, ...more) => look(team, team.cluster.nodes[number % 3], users[who], ...more);
+  // A node may repeat what changed just before the cursor. It does not after a visit of each.
+  async function settled(who, state) {
+    for (const number of [0, 1, 2]) state = await on(number, who, state);
+    return state;
+  }
   async function person(userId, ...channelIds) {
     await team.join(userId, ['person']);
     for (const channelId of channelIds) {
@@ -62,12 +67,13 @@ describe('in a cluster', () => {
     await person('ann', 'one', 'two');
     const first = await on(0, 'ann');
     assert.deepEqual([first.sent, first.resumed], [['one', 'two'], undefined]);
+    const known = await settled('ann', first);
     const hidden = (await call('boss', 'CreatePrivateChannel', {})).channel.channelId;
     await say('boss', hidden, 'psst, @ann');
     await call('boss', 'TrashChannel', { channelId: hidden });
     await call('boss', 'SetPreference', { key: 'k', value: 'v' });
     await say('boss', 'a', 'not joined');
-    const quiet = await on(1, 'ann', first);
+    const quiet = await on(1, 'ann', known);
     assert.deepEqual([quiet.sent, quiet.resumed], [[], { hasInboxChanged: false, hasRestChanged: false }]);
     assert.notEqual((await on(1, 'ann', quiet)).cursor, quiet.cursor, 'equal cursors would show that all is quiet');
 
@@ -75,11 +81,13 @@ describe('in a cluster', () => {
     const mentioned = await on(2, 'ann', quiet);
     assert.deepEqual([mentioned.sent, mentioned.inboxUnread], [['two'], 1]);
     assert.deepEqual(mentioned.resumed, { hasInboxChanged: true, hasRestChanged: false });
+    const told = await settled('ann', mentioned);
     await call('ann', 'SetPreference', { key: 'k', value: 'v' });
-    const preferred = await on(0, 'ann', mentioned);
+    const preferred = await on(0, 'ann', told);
     assert.deepEqual([preferred.sent, preferred.resumed], [[], { hasInboxChanged: false, hasRestChanged: true }]);
+    const last = await settled('ann', preferred);
     await call('boss', 'SetProfile', { displayName: 'The boss' });
-    assert.equal((await on(1, 'ann', preferred)).resumed.hasRestChanged, true);
+    assert.equal((await on(1, 'ann', last)).resumed.hasRestChanged, true);
   });
 
   test('a resumed watcher hears of later messages, keywords and losses', async (t) => {
@@ -240,8 +248,9 @@ test('a restart, a restore and an overflow of the journal end all cursors', asyn
   });
 
   const file = join(cluster.dir, 'saved.backup');
-  const env = { RAFTOGRAM_TOKEN: team.operator.authorization.replace('Bearer ', '') };
-  await ctl(['backup', 'save', file, '-addr', node.grpc], { env });
+  const tokenFile = join(cluster.dir, 'operator.token');
+  writeFileSync(tokenFile, team.operator.authorization.replace('Bearer ', ''), { mode: 0o600 });
+  await ctl(['backup', 'save', file, '-addr', node.grpc, '-token-file', tokenFile]);
   await endsCursor(async () => {
     await cluster.stopNode(0);
     rmSync(node.dataDir, { recursive: true });
