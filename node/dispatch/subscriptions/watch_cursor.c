@@ -1,10 +1,10 @@
 /* A cursor is a sealed struct watch_position. Log indexes would show how busy hidden channels are.
  * Its key is derived from all that must be the same when it is used, so that any other cursor
  * simply does not open. */
+#include "auth/account.h"
 #include "auth/rights_text.h"
 #include "base/base64.h"
 #include "base/errors.h"
-#include "base/sha256.h"
 #include "base/version.h"
 #include "dispatch/subscriptions/watch.h"
 
@@ -13,7 +13,7 @@
 enum { BEGUN_AT = 8, UNREAD_AT = 16, DEFERRED_AT = 17, POSITION_BYTES = 18 };
 
 static_assert(ATTENTION_UNREAD_MAX <= UINT8_MAX, "the count takes one byte");
-static_assert(SEALED_KEY_BYTES == SHA256_DIGEST_LENGTH, "the key is a digest");
+static_assert(SEALED_KEY_BYTES == AUTH_DIGEST_BYTES, "the key is a digest");
 
 static void append_part(struct buf *out, const char *text)
 {
@@ -49,7 +49,7 @@ bool watch_cursor_derive_key(struct watch *watch)
     if (lister->view.principal != NULL) {
         auth_append_rights(lister->view.rules, lister->view.principal, &input);
     }
-    sha256(buf_bytes(&input), watch->resume.key);
+    auth_digest(buf_bytes(&input), watch->resume.key);
     return !buf_failed(&input);
 }
 
