@@ -414,6 +414,7 @@ static int make_page(struct draft *draft, bool is_completing, enum dispatch_page
         resumed.has_inbox_changed =
             resume->has_inbox_changed || watch->inbox.unread != resume->from.inbox_unread;
         resumed.has_rest_changed = resume->has_rest_changed;
+        response.resumption_case = RAFTOGRAM__V1__WATCH_CHANNELS_RESPONSE__RESUMPTION_RESUMED;
         response.resumed = &resumed;
     }
     if (watch->has_retention_changed) {
