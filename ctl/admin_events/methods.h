@@ -6,6 +6,7 @@ static const char *const methods_with_optional_target[] = {
     "Backup",
     "CreateInvite",
     "Export",
+    "SetLinkPreviews",
     "SetLinks",
     "SetRetentionPolicy",
     NULL,

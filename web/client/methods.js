@@ -9,9 +9,9 @@ export const READS = new Set([
   'GetThreads', 'GetUsers', 'GetViews', 'ListAdminEvents', 'ListApps', 'ListChannelMembers', 'ListChannels',
   'ListCommands', 'ListConversations', 'ListEmoji', 'ListFileUsage', 'ListGroups', 'ListHandovers', 'ListHolds',
   'ListHooks', 'ListInbox', 'ListKeys', 'ListPins', 'ListPreferences', 'ListProvisionedGroups', 'ListProvisionedUsers',
-  'ListScheduled', 'ListThreads', 'ListTokens', 'ListTrash', 'ListUnread', 'ListUsers', 'PreviewRetentionPolicy',
-  'Read', 'ReadCalls', 'ReadHistory', 'ReadInteraction', 'ReadRelated', 'ReadReplies', 'ReadStreams', 'ReadThread',
-  'SearchMessages', 'Status', 'SuggestUserId', 'TestCalls', 'WaitForCall', 'WhoAmI',
+  'ListScheduled', 'ListThreads', 'ListTokens', 'ListTrash', 'ListUnread', 'ListUsers', 'PreviewLink',
+  'PreviewRetentionPolicy', 'Read', 'ReadCalls', 'ReadHistory', 'ReadInteraction', 'ReadRelated', 'ReadReplies',
+  'ReadStreams', 'ReadThread', 'SearchMessages', 'Status', 'SuggestUserId', 'TestCalls', 'WaitForCall', 'WhoAmI',
 ]);
 // prettier-ignore
 export const IDEMPOTENT = new Set([

@@ -169,6 +169,18 @@ async function setStatus(rest, { login, onProfileChange }) {
   return text ? t('Your status is set. “/status clear” removes it.') : t('Your status is removed.');
 }
 
+const withDnd = onDemand(() => import('../people/dnd.js'));
+
+/** @type {NonNullable<Command['run']>} */
+async function pauseNotices(rest, { login, onProfileChange }) {
+  /** @type {Promise<string> | false} */
+  let outcome = false;
+  await withDnd(({ runDnd }) => {
+    outcome = runDnd(rest, login.subject).finally(onProfileChange);
+  });
+  return outcome;
+}
+
 const withPollDialog = onDemand(() => import('../polls/poll_dialog.js'), {
   sheet: new URL('../lib/dialogs.css', import.meta.url),
 });
@@ -241,6 +253,14 @@ export const COMMANDS = [
     about: t('Set your status, or “clear” it|“clear” is typed, and stays English'),
     needsLogin: true,
     run: setStatus,
+  },
+  {
+    name: 'dnd',
+    takes: '30m | 2h | off', // not translated: typed syntax
+    about: t('Pause your notifications'),
+    needsLogin: true,
+    yieldsToApp: true,
+    run: pauseNotices,
   },
   {
     name: 'search',

@@ -20,7 +20,7 @@ export const LABELS = new Map(Object.entries({
   'AdoptHook CreateIncomingHook CreateOutgoingHook DeleteHook': t('Changing a webhook'),
   'AddChannelMembers ConnectIdentity LinkIdentity RemoveChannelMember SetAvatar SetEndUser SetGuest SetRoles': t('Changing an account'),
   'DeleteEmoji SetEmoji': t('Changing an emoji'),
-  'ReleaseHold SetHold SetLinks SetOrganization SetRetentionPolicy': t('Changing the organization'),
+  'ReleaseHold SetHold SetLinkPreviews SetLinks SetOrganization SetRetentionPolicy': t('Changing the organization'),
   'CancelScheduled ScheduleMessage': t('Changing what is scheduled'),
   'ConfirmEmail SetEmail': t('Changing your email address'),
   'ChangePassword RequestPasswordReset': t('Changing your password'),

@@ -119,6 +119,7 @@ const KINDS = {
     send: changeMembers,
   },
   name: { failure: () => t('Your name was not changed.'), send: changeProfile('SetProfile') },
+  profile: { failure: () => t('Your profile was not changed.'), send: changeProfile('SetProfile') },
   picture: { failure: () => t('Your picture was not changed.'), send: changeProfile('SetAvatar') },
   notifications: {
     failure: () => t('Your notification settings were not changed.'),

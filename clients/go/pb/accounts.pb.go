@@ -208,7 +208,21 @@ type User struct {
 	Login isUser_Login `protobuf_oneof:"login"`
 	// Of an end user. Only for those who get `subject`, and for staff who share a conversation with them. JSON leaves the
 	// field out if it is empty.
-	Metadata      map[string]string `protobuf:"bytes,26,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Metadata map[string]string `protobuf:"bytes,26,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Each is absent if it is empty. Guests get only the title.
+	//
+	// Types that are valid to be assigned to Job:
+	//
+	//	*User_Title
+	Job isUser_Job `protobuf_oneof:"job"`
+	// Types that are valid to be assigned to FormOfAddress:
+	//
+	//	*User_Pronouns
+	FormOfAddress isUser_FormOfAddress `protobuf_oneof:"form_of_address"`
+	// Types that are valid to be assigned to Contact:
+	//
+	//	*User_Phone
+	Contact       isUser_Contact `protobuf_oneof:"contact"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -497,6 +511,54 @@ func (x *User) GetMetadata() map[string]string {
 	return nil
 }
 
+func (x *User) GetJob() isUser_Job {
+	if x != nil {
+		return x.Job
+	}
+	return nil
+}
+
+func (x *User) GetTitle() string {
+	if x != nil {
+		if x, ok := x.Job.(*User_Title); ok {
+			return x.Title
+		}
+	}
+	return ""
+}
+
+func (x *User) GetFormOfAddress() isUser_FormOfAddress {
+	if x != nil {
+		return x.FormOfAddress
+	}
+	return nil
+}
+
+func (x *User) GetPronouns() string {
+	if x != nil {
+		if x, ok := x.FormOfAddress.(*User_Pronouns); ok {
+			return x.Pronouns
+		}
+	}
+	return ""
+}
+
+func (x *User) GetContact() isUser_Contact {
+	if x != nil {
+		return x.Contact
+	}
+	return nil
+}
+
+func (x *User) GetPhone() string {
+	if x != nil {
+		if x, ok := x.Contact.(*User_Phone); ok {
+			return x.Phone
+		}
+	}
+	return ""
+}
+
 type isUser_Claim interface {
 	isUser_Claim()
 }
@@ -576,6 +638,36 @@ type User_Subject struct {
 }
 
 func (*User_Subject) isUser_Login() {}
+
+type isUser_Job interface {
+	isUser_Job()
+}
+
+type User_Title struct {
+	Title string `protobuf:"bytes,27,opt,name=title,proto3,oneof"`
+}
+
+func (*User_Title) isUser_Job() {}
+
+type isUser_FormOfAddress interface {
+	isUser_FormOfAddress()
+}
+
+type User_Pronouns struct {
+	Pronouns string `protobuf:"bytes,28,opt,name=pronouns,proto3,oneof"`
+}
+
+func (*User_Pronouns) isUser_FormOfAddress() {}
+
+type isUser_Contact interface {
+	isUser_Contact()
+}
+
+type User_Phone struct {
+	Phone string `protobuf:"bytes,29,opt,name=phone,proto3,oneof"`
+}
+
+func (*User_Phone) isUser_Contact() {}
 
 type UserStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1082,9 +1174,22 @@ func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
 	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{10}
 }
 
+// A field that is left out stays as it is. A request without any resets the name to the user id.
 type SetProfileRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	DisplayName   string                 `protobuf:"bytes,1,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"` // at most 128 bytes; empty: the user id
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	DisplayName string                 `protobuf:"bytes,1,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"` // at most 128 bytes; empty counts as left out
+	// Types that are valid to be assigned to Job:
+	//
+	//	*SetProfileRequest_Title
+	Job isSetProfileRequest_Job `protobuf_oneof:"job"`
+	// Types that are valid to be assigned to FormOfAddress:
+	//
+	//	*SetProfileRequest_Pronouns
+	FormOfAddress isSetProfileRequest_FormOfAddress `protobuf_oneof:"form_of_address"`
+	// Types that are valid to be assigned to Contact:
+	//
+	//	*SetProfileRequest_Phone
+	Contact       isSetProfileRequest_Contact `protobuf_oneof:"contact"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1125,6 +1230,84 @@ func (x *SetProfileRequest) GetDisplayName() string {
 	}
 	return ""
 }
+
+func (x *SetProfileRequest) GetJob() isSetProfileRequest_Job {
+	if x != nil {
+		return x.Job
+	}
+	return nil
+}
+
+func (x *SetProfileRequest) GetTitle() string {
+	if x != nil {
+		if x, ok := x.Job.(*SetProfileRequest_Title); ok {
+			return x.Title
+		}
+	}
+	return ""
+}
+
+func (x *SetProfileRequest) GetFormOfAddress() isSetProfileRequest_FormOfAddress {
+	if x != nil {
+		return x.FormOfAddress
+	}
+	return nil
+}
+
+func (x *SetProfileRequest) GetPronouns() string {
+	if x != nil {
+		if x, ok := x.FormOfAddress.(*SetProfileRequest_Pronouns); ok {
+			return x.Pronouns
+		}
+	}
+	return ""
+}
+
+func (x *SetProfileRequest) GetContact() isSetProfileRequest_Contact {
+	if x != nil {
+		return x.Contact
+	}
+	return nil
+}
+
+func (x *SetProfileRequest) GetPhone() string {
+	if x != nil {
+		if x, ok := x.Contact.(*SetProfileRequest_Phone); ok {
+			return x.Phone
+		}
+	}
+	return ""
+}
+
+type isSetProfileRequest_Job interface {
+	isSetProfileRequest_Job()
+}
+
+type SetProfileRequest_Title struct {
+	Title string `protobuf:"bytes,2,opt,name=title,proto3,oneof"` // at most 128 bytes. The identity provider's title wins.
+}
+
+func (*SetProfileRequest_Title) isSetProfileRequest_Job() {}
+
+type isSetProfileRequest_FormOfAddress interface {
+	isSetProfileRequest_FormOfAddress()
+}
+
+type SetProfileRequest_Pronouns struct {
+	Pronouns string `protobuf:"bytes,3,opt,name=pronouns,proto3,oneof"` // at most 64 bytes
+}
+
+func (*SetProfileRequest_Pronouns) isSetProfileRequest_FormOfAddress() {}
+
+type isSetProfileRequest_Contact interface {
+	isSetProfileRequest_Contact()
+}
+
+type SetProfileRequest_Phone struct {
+	Phone string `protobuf:"bytes,4,opt,name=phone,proto3,oneof"` // at most 64 bytes
+}
+
+func (*SetProfileRequest_Phone) isSetProfileRequest_Contact() {}
 
 type ChangePasswordRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5267,7 +5450,13 @@ type OrganizationResponse struct {
 	// Types that are valid to be assigned to Calls:
 	//
 	//	*OrganizationResponse_HasCalls
-	Calls         isOrganizationResponse_Calls `protobuf_oneof:"calls"`
+	Calls isOrganizationResponse_Calls `protobuf_oneof:"calls"`
+	// The same: as set by SetLinkPreviews. Absent until an admin has decided.
+	//
+	// Types that are valid to be assigned to Previews:
+	//
+	//	*OrganizationResponse_HasLinkPreviews
+	Previews      isOrganizationResponse_Previews `protobuf_oneof:"previews"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5346,6 +5535,22 @@ func (x *OrganizationResponse) GetHasCalls() bool {
 	return false
 }
 
+func (x *OrganizationResponse) GetPreviews() isOrganizationResponse_Previews {
+	if x != nil {
+		return x.Previews
+	}
+	return nil
+}
+
+func (x *OrganizationResponse) GetHasLinkPreviews() bool {
+	if x != nil {
+		if x, ok := x.Previews.(*OrganizationResponse_HasLinkPreviews); ok {
+			return x.HasLinkPreviews
+		}
+	}
+	return false
+}
+
 type isOrganizationResponse_Calls interface {
 	isOrganizationResponse_Calls()
 }
@@ -5355,6 +5560,96 @@ type OrganizationResponse_HasCalls struct {
 }
 
 func (*OrganizationResponse_HasCalls) isOrganizationResponse_Calls() {}
+
+type isOrganizationResponse_Previews interface {
+	isOrganizationResponse_Previews()
+}
+
+type OrganizationResponse_HasLinkPreviews struct {
+	HasLinkPreviews bool `protobuf:"varint,6,opt,name=has_link_previews,json=hasLinkPreviews,proto3,oneof"`
+}
+
+func (*OrganizationResponse_HasLinkPreviews) isOrganizationResponse_Previews() {}
+
+type SetLinkPreviewsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	IsEnabled     bool                   `protobuf:"varint,1,opt,name=is_enabled,json=isEnabled,proto3" json:"is_enabled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetLinkPreviewsRequest) Reset() {
+	*x = SetLinkPreviewsRequest{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetLinkPreviewsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetLinkPreviewsRequest) ProtoMessage() {}
+
+func (x *SetLinkPreviewsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetLinkPreviewsRequest.ProtoReflect.Descriptor instead.
+func (*SetLinkPreviewsRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{84}
+}
+
+func (x *SetLinkPreviewsRequest) GetIsEnabled() bool {
+	if x != nil {
+		return x.IsEnabled
+	}
+	return false
+}
+
+type SetLinkPreviewsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetLinkPreviewsResponse) Reset() {
+	*x = SetLinkPreviewsResponse{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetLinkPreviewsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetLinkPreviewsResponse) ProtoMessage() {}
+
+func (x *SetLinkPreviewsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetLinkPreviewsResponse.ProtoReflect.Descriptor instead.
+func (*SetLinkPreviewsResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{85}
+}
 
 // The web UI shows a word that is the prefix followed by digits, such as PAY-412, as a link.
 type LinkPattern struct {
@@ -5367,7 +5662,7 @@ type LinkPattern struct {
 
 func (x *LinkPattern) Reset() {
 	*x = LinkPattern{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5379,7 +5674,7 @@ func (x *LinkPattern) String() string {
 func (*LinkPattern) ProtoMessage() {}
 
 func (x *LinkPattern) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[84]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5392,7 +5687,7 @@ func (x *LinkPattern) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkPattern.ProtoReflect.Descriptor instead.
 func (*LinkPattern) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{84}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *LinkPattern) GetPrefix() string {
@@ -5419,7 +5714,7 @@ type SetLinksRequest struct {
 
 func (x *SetLinksRequest) Reset() {
 	*x = SetLinksRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5431,7 +5726,7 @@ func (x *SetLinksRequest) String() string {
 func (*SetLinksRequest) ProtoMessage() {}
 
 func (x *SetLinksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[85]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5444,7 +5739,7 @@ func (x *SetLinksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLinksRequest.ProtoReflect.Descriptor instead.
 func (*SetLinksRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{85}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *SetLinksRequest) GetCallUrl() string {
@@ -5471,7 +5766,7 @@ type SetLinksResponse struct {
 
 func (x *SetLinksResponse) Reset() {
 	*x = SetLinksResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5483,7 +5778,7 @@ func (x *SetLinksResponse) String() string {
 func (*SetLinksResponse) ProtoMessage() {}
 
 func (x *SetLinksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[86]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5496,7 +5791,7 @@ func (x *SetLinksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLinksResponse.ProtoReflect.Descriptor instead.
 func (*SetLinksResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{86}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *SetLinksResponse) GetCallUrl() string {
@@ -5525,7 +5820,7 @@ type RetentionPolicy struct {
 
 func (x *RetentionPolicy) Reset() {
 	*x = RetentionPolicy{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5537,7 +5832,7 @@ func (x *RetentionPolicy) String() string {
 func (*RetentionPolicy) ProtoMessage() {}
 
 func (x *RetentionPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[87]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5550,7 +5845,7 @@ func (x *RetentionPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionPolicy.ProtoReflect.Descriptor instead.
 func (*RetentionPolicy) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{87}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RetentionPolicy) GetPublicMaxAgeMs() uint64 {
@@ -5586,7 +5881,7 @@ type SetRetentionPolicyRequest struct {
 
 func (x *SetRetentionPolicyRequest) Reset() {
 	*x = SetRetentionPolicyRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5598,7 +5893,7 @@ func (x *SetRetentionPolicyRequest) String() string {
 func (*SetRetentionPolicyRequest) ProtoMessage() {}
 
 func (x *SetRetentionPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[88]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5611,7 +5906,7 @@ func (x *SetRetentionPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionPolicyRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{88}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *SetRetentionPolicyRequest) GetPublicMaxAgeMs() uint64 {
@@ -5650,7 +5945,7 @@ type GetRetentionPolicyRequest struct {
 
 func (x *GetRetentionPolicyRequest) Reset() {
 	*x = GetRetentionPolicyRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5662,7 +5957,7 @@ func (x *GetRetentionPolicyRequest) String() string {
 func (*GetRetentionPolicyRequest) ProtoMessage() {}
 
 func (x *GetRetentionPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[89]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5675,7 +5970,7 @@ func (x *GetRetentionPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRetentionPolicyRequest.ProtoReflect.Descriptor instead.
 func (*GetRetentionPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{89}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{91}
 }
 
 type RetentionPolicyResponse struct {
@@ -5695,7 +5990,7 @@ type RetentionPolicyResponse struct {
 
 func (x *RetentionPolicyResponse) Reset() {
 	*x = RetentionPolicyResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5707,7 +6002,7 @@ func (x *RetentionPolicyResponse) String() string {
 func (*RetentionPolicyResponse) ProtoMessage() {}
 
 func (x *RetentionPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[90]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5720,7 +6015,7 @@ func (x *RetentionPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionPolicyResponse.ProtoReflect.Descriptor instead.
 func (*RetentionPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{90}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RetentionPolicyResponse) GetPolicy() *RetentionPolicy {
@@ -5779,7 +6074,7 @@ type PreviewRetentionPolicyResponse struct {
 
 func (x *PreviewRetentionPolicyResponse) Reset() {
 	*x = PreviewRetentionPolicyResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5791,7 +6086,7 @@ func (x *PreviewRetentionPolicyResponse) String() string {
 func (*PreviewRetentionPolicyResponse) ProtoMessage() {}
 
 func (x *PreviewRetentionPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[91]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5804,7 +6099,7 @@ func (x *PreviewRetentionPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRetentionPolicyResponse.ProtoReflect.Descriptor instead.
 func (*PreviewRetentionPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{91}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *PreviewRetentionPolicyResponse) GetEffectiveUnixMs() int64 {
@@ -5854,7 +6149,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5866,7 +6161,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[92]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5879,7 +6174,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{92}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Hold) GetHoldId() string {
@@ -5922,7 +6217,7 @@ type SetHoldRequest struct {
 
 func (x *SetHoldRequest) Reset() {
 	*x = SetHoldRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[93]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5934,7 +6229,7 @@ func (x *SetHoldRequest) String() string {
 func (*SetHoldRequest) ProtoMessage() {}
 
 func (x *SetHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[93]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5947,7 +6242,7 @@ func (x *SetHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHoldRequest.ProtoReflect.Descriptor instead.
 func (*SetHoldRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{93}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *SetHoldRequest) GetHoldId() string {
@@ -5986,7 +6281,7 @@ type SetHoldResponse struct {
 
 func (x *SetHoldResponse) Reset() {
 	*x = SetHoldResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[94]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5998,7 +6293,7 @@ func (x *SetHoldResponse) String() string {
 func (*SetHoldResponse) ProtoMessage() {}
 
 func (x *SetHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[94]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6011,7 +6306,7 @@ func (x *SetHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHoldResponse.ProtoReflect.Descriptor instead.
 func (*SetHoldResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{94}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{96}
 }
 
 type ReleaseHoldRequest struct {
@@ -6023,7 +6318,7 @@ type ReleaseHoldRequest struct {
 
 func (x *ReleaseHoldRequest) Reset() {
 	*x = ReleaseHoldRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[95]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6035,7 +6330,7 @@ func (x *ReleaseHoldRequest) String() string {
 func (*ReleaseHoldRequest) ProtoMessage() {}
 
 func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[95]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6048,7 +6343,7 @@ func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{95}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ReleaseHoldRequest) GetHoldId() string {
@@ -6066,7 +6361,7 @@ type ReleaseHoldResponse struct {
 
 func (x *ReleaseHoldResponse) Reset() {
 	*x = ReleaseHoldResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[96]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6078,7 +6373,7 @@ func (x *ReleaseHoldResponse) String() string {
 func (*ReleaseHoldResponse) ProtoMessage() {}
 
 func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[96]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6091,7 +6386,7 @@ func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{96}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{98}
 }
 
 type ListHoldsRequest struct {
@@ -6103,7 +6398,7 @@ type ListHoldsRequest struct {
 
 func (x *ListHoldsRequest) Reset() {
 	*x = ListHoldsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[97]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6115,7 +6410,7 @@ func (x *ListHoldsRequest) String() string {
 func (*ListHoldsRequest) ProtoMessage() {}
 
 func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[97]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6128,7 +6423,7 @@ func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{97}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ListHoldsRequest) GetAfterHoldId() string {
@@ -6149,7 +6444,7 @@ type ListHoldsResponse struct {
 
 func (x *ListHoldsResponse) Reset() {
 	*x = ListHoldsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[98]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6161,7 +6456,7 @@ func (x *ListHoldsResponse) String() string {
 func (*ListHoldsResponse) ProtoMessage() {}
 
 func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[98]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6174,7 +6469,7 @@ func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsResponse.ProtoReflect.Descriptor instead.
 func (*ListHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{98}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ListHoldsResponse) GetHolds() []*Hold {
@@ -6207,7 +6502,7 @@ type GetHoldRequest struct {
 
 func (x *GetHoldRequest) Reset() {
 	*x = GetHoldRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[99]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6219,7 +6514,7 @@ func (x *GetHoldRequest) String() string {
 func (*GetHoldRequest) ProtoMessage() {}
 
 func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[99]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6232,7 +6527,7 @@ func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHoldRequest.ProtoReflect.Descriptor instead.
 func (*GetHoldRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{99}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *GetHoldRequest) GetHoldId() string {
@@ -6256,7 +6551,7 @@ type GetHoldResponse struct {
 
 func (x *GetHoldResponse) Reset() {
 	*x = GetHoldResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[100]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6268,7 +6563,7 @@ func (x *GetHoldResponse) String() string {
 func (*GetHoldResponse) ProtoMessage() {}
 
 func (x *GetHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[100]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6281,7 +6576,7 @@ func (x *GetHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHoldResponse.ProtoReflect.Descriptor instead.
 func (*GetHoldResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{100}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *GetHoldResponse) GetHold() *Hold {
@@ -6327,7 +6622,7 @@ type GetLogoRequest struct {
 
 func (x *GetLogoRequest) Reset() {
 	*x = GetLogoRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[101]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6339,7 +6634,7 @@ func (x *GetLogoRequest) String() string {
 func (*GetLogoRequest) ProtoMessage() {}
 
 func (x *GetLogoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[101]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6352,7 +6647,7 @@ func (x *GetLogoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogoRequest.ProtoReflect.Descriptor instead.
 func (*GetLogoRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{101}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{103}
 }
 
 type GetLogoResponse struct {
@@ -6366,7 +6661,7 @@ type GetLogoResponse struct {
 
 func (x *GetLogoResponse) Reset() {
 	*x = GetLogoResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[102]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6378,7 +6673,7 @@ func (x *GetLogoResponse) String() string {
 func (*GetLogoResponse) ProtoMessage() {}
 
 func (x *GetLogoResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[102]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6391,7 +6686,7 @@ func (x *GetLogoResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLogoResponse.ProtoReflect.Descriptor instead.
 func (*GetLogoResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{102}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *GetLogoResponse) GetImage() []byte {
@@ -6427,7 +6722,7 @@ type ListAdminEventsRequest struct {
 
 func (x *ListAdminEventsRequest) Reset() {
 	*x = ListAdminEventsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[103]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6439,7 +6734,7 @@ func (x *ListAdminEventsRequest) String() string {
 func (*ListAdminEventsRequest) ProtoMessage() {}
 
 func (x *ListAdminEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[103]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6452,7 +6747,7 @@ func (x *ListAdminEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAdminEventsRequest.ProtoReflect.Descriptor instead.
 func (*ListAdminEventsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{103}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ListAdminEventsRequest) GetLimit() uint32 {
@@ -6504,7 +6799,7 @@ type AdminEvent struct {
 
 func (x *AdminEvent) Reset() {
 	*x = AdminEvent{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[104]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6516,7 +6811,7 @@ func (x *AdminEvent) String() string {
 func (*AdminEvent) ProtoMessage() {}
 
 func (x *AdminEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[104]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6529,7 +6824,7 @@ func (x *AdminEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdminEvent.ProtoReflect.Descriptor instead.
 func (*AdminEvent) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{104}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *AdminEvent) GetUnixMs() int64 {
@@ -6596,7 +6891,7 @@ type ListAdminEventsResponse struct {
 
 func (x *ListAdminEventsResponse) Reset() {
 	*x = ListAdminEventsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[105]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6608,7 +6903,7 @@ func (x *ListAdminEventsResponse) String() string {
 func (*ListAdminEventsResponse) ProtoMessage() {}
 
 func (x *ListAdminEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[105]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6621,7 +6916,7 @@ func (x *ListAdminEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAdminEventsResponse.ProtoReflect.Descriptor instead.
 func (*ListAdminEventsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{105}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ListAdminEventsResponse) GetEvents() []*AdminEvent {
@@ -6647,7 +6942,7 @@ type RenewSessionRequest struct {
 
 func (x *RenewSessionRequest) Reset() {
 	*x = RenewSessionRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[106]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6659,7 +6954,7 @@ func (x *RenewSessionRequest) String() string {
 func (*RenewSessionRequest) ProtoMessage() {}
 
 func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[106]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6672,7 +6967,7 @@ func (x *RenewSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewSessionRequest.ProtoReflect.Descriptor instead.
 func (*RenewSessionRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{106}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *RenewSessionRequest) GetTtlMs() uint64 {
@@ -6691,7 +6986,7 @@ type RequestPasswordResetRequest struct {
 
 func (x *RequestPasswordResetRequest) Reset() {
 	*x = RequestPasswordResetRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[107]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6703,7 +6998,7 @@ func (x *RequestPasswordResetRequest) String() string {
 func (*RequestPasswordResetRequest) ProtoMessage() {}
 
 func (x *RequestPasswordResetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[107]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6716,7 +7011,7 @@ func (x *RequestPasswordResetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPasswordResetRequest.ProtoReflect.Descriptor instead.
 func (*RequestPasswordResetRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{107}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *RequestPasswordResetRequest) GetLogin() string {
@@ -6734,7 +7029,7 @@ type RequestPasswordResetResponse struct {
 
 func (x *RequestPasswordResetResponse) Reset() {
 	*x = RequestPasswordResetResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[108]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6746,7 +7041,7 @@ func (x *RequestPasswordResetResponse) String() string {
 func (*RequestPasswordResetResponse) ProtoMessage() {}
 
 func (x *RequestPasswordResetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[108]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6759,7 +7054,7 @@ func (x *RequestPasswordResetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPasswordResetResponse.ProtoReflect.Descriptor instead.
 func (*RequestPasswordResetResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{108}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{110}
 }
 
 type SetEmailRequest struct {
@@ -6773,7 +7068,7 @@ type SetEmailRequest struct {
 
 func (x *SetEmailRequest) Reset() {
 	*x = SetEmailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[109]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6785,7 +7080,7 @@ func (x *SetEmailRequest) String() string {
 func (*SetEmailRequest) ProtoMessage() {}
 
 func (x *SetEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[109]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6798,7 +7093,7 @@ func (x *SetEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmailRequest.ProtoReflect.Descriptor instead.
 func (*SetEmailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{109}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *SetEmailRequest) GetEmail() string {
@@ -6830,7 +7125,7 @@ type SetEmailResponse struct {
 
 func (x *SetEmailResponse) Reset() {
 	*x = SetEmailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[110]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6842,7 +7137,7 @@ func (x *SetEmailResponse) String() string {
 func (*SetEmailResponse) ProtoMessage() {}
 
 func (x *SetEmailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[110]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6855,7 +7150,7 @@ func (x *SetEmailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmailResponse.ProtoReflect.Descriptor instead.
 func (*SetEmailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{110}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{112}
 }
 
 type ConfirmEmailRequest struct {
@@ -6867,7 +7162,7 @@ type ConfirmEmailRequest struct {
 
 func (x *ConfirmEmailRequest) Reset() {
 	*x = ConfirmEmailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[111]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6879,7 +7174,7 @@ func (x *ConfirmEmailRequest) String() string {
 func (*ConfirmEmailRequest) ProtoMessage() {}
 
 func (x *ConfirmEmailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[111]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6892,7 +7187,7 @@ func (x *ConfirmEmailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmEmailRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmEmailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{111}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ConfirmEmailRequest) GetCode() string {
@@ -6911,7 +7206,7 @@ type TestMailRequest struct {
 
 func (x *TestMailRequest) Reset() {
 	*x = TestMailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[112]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6923,7 +7218,7 @@ func (x *TestMailRequest) String() string {
 func (*TestMailRequest) ProtoMessage() {}
 
 func (x *TestMailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[112]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6936,7 +7231,7 @@ func (x *TestMailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestMailRequest.ProtoReflect.Descriptor instead.
 func (*TestMailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{112}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *TestMailRequest) GetEmail() string {
@@ -6954,7 +7249,7 @@ type TestMailResponse struct {
 
 func (x *TestMailResponse) Reset() {
 	*x = TestMailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[113]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6966,7 +7261,7 @@ func (x *TestMailResponse) String() string {
 func (*TestMailResponse) ProtoMessage() {}
 
 func (x *TestMailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[113]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6979,7 +7274,7 @@ func (x *TestMailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestMailResponse.ProtoReflect.Descriptor instead.
 func (*TestMailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{113}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{115}
 }
 
 type GetMailStatusRequest struct {
@@ -6992,7 +7287,7 @@ type GetMailStatusRequest struct {
 
 func (x *GetMailStatusRequest) Reset() {
 	*x = GetMailStatusRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[114]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7004,7 +7299,7 @@ func (x *GetMailStatusRequest) String() string {
 func (*GetMailStatusRequest) ProtoMessage() {}
 
 func (x *GetMailStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[114]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7017,7 +7312,7 @@ func (x *GetMailStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMailStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetMailStatusRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{114}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *GetMailStatusRequest) GetWithInvites() bool {
@@ -7048,7 +7343,7 @@ type MailedInvite struct {
 
 func (x *MailedInvite) Reset() {
 	*x = MailedInvite{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[115]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7060,7 +7355,7 @@ func (x *MailedInvite) String() string {
 func (*MailedInvite) ProtoMessage() {}
 
 func (x *MailedInvite) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[115]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7073,7 +7368,7 @@ func (x *MailedInvite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailedInvite.ProtoReflect.Descriptor instead.
 func (*MailedInvite) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{115}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *MailedInvite) GetTokenId() string {
@@ -7130,7 +7425,7 @@ type MailFailure struct {
 
 func (x *MailFailure) Reset() {
 	*x = MailFailure{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[116]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7142,7 +7437,7 @@ func (x *MailFailure) String() string {
 func (*MailFailure) ProtoMessage() {}
 
 func (x *MailFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[116]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7155,7 +7450,7 @@ func (x *MailFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailFailure.ProtoReflect.Descriptor instead.
 func (*MailFailure) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{116}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *MailFailure) GetUnixMs() int64 {
@@ -7200,7 +7495,7 @@ type GetMailStatusResponse struct {
 
 func (x *GetMailStatusResponse) Reset() {
 	*x = GetMailStatusResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[117]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7212,7 +7507,7 @@ func (x *GetMailStatusResponse) String() string {
 func (*GetMailStatusResponse) ProtoMessage() {}
 
 func (x *GetMailStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[117]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7225,7 +7520,7 @@ func (x *GetMailStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMailStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetMailStatusResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{117}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *GetMailStatusResponse) GetIsEnabled() bool {
@@ -7281,7 +7576,7 @@ type NotificationHours struct {
 
 func (x *NotificationHours) Reset() {
 	*x = NotificationHours{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[118]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7293,7 +7588,7 @@ func (x *NotificationHours) String() string {
 func (*NotificationHours) ProtoMessage() {}
 
 func (x *NotificationHours) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[118]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7306,7 +7601,7 @@ func (x *NotificationHours) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationHours.ProtoReflect.Descriptor instead.
 func (*NotificationHours) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{118}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *NotificationHours) GetWeekday() uint32 {
@@ -7336,14 +7631,20 @@ type NotificationSettings struct {
 	TimeZone  string                 `protobuf:"bytes,2,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`       // an IANA name, such as "Europe/Berlin"
 	Hours     []*NotificationHours   `protobuf:"bytes,3,rep,name=hours,proto3" json:"hours,omitempty"`                             // push, sound and mail happen only inside these; empty: always
 	// A BCP 47 tag, such as "pt-BR", for the web UI, mail and push. Setting "" keeps it, and "und" clears it.
-	Language      string `protobuf:"bytes,4,opt,name=language,proto3" json:"language,omitempty"`
+	Language string `protobuf:"bytes,4,opt,name=language,proto3" json:"language,omitempty"`
+	// Absent in a response if there are none. Absent in a request: they stay.
+	//
+	// Types that are valid to be assigned to Alerts:
+	//
+	//	*NotificationSettings_Keywords
+	Alerts        isNotificationSettings_Alerts `protobuf_oneof:"alerts"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NotificationSettings) Reset() {
 	*x = NotificationSettings{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[119]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7355,7 +7656,7 @@ func (x *NotificationSettings) String() string {
 func (*NotificationSettings) ProtoMessage() {}
 
 func (x *NotificationSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[119]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7368,7 +7669,7 @@ func (x *NotificationSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationSettings.ProtoReflect.Descriptor instead.
 func (*NotificationSettings) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{119}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *NotificationSettings) GetIsMailOff() bool {
@@ -7399,6 +7700,78 @@ func (x *NotificationSettings) GetLanguage() string {
 	return ""
 }
 
+func (x *NotificationSettings) GetAlerts() isNotificationSettings_Alerts {
+	if x != nil {
+		return x.Alerts
+	}
+	return nil
+}
+
+func (x *NotificationSettings) GetKeywords() *Keywords {
+	if x != nil {
+		if x, ok := x.Alerts.(*NotificationSettings_Keywords); ok {
+			return x.Keywords
+		}
+	}
+	return nil
+}
+
+type isNotificationSettings_Alerts interface {
+	isNotificationSettings_Alerts()
+}
+
+type NotificationSettings_Keywords struct {
+	Keywords *Keywords `protobuf:"bytes,5,opt,name=keywords,proto3,oneof"`
+}
+
+func (*NotificationSettings_Keywords) isNotificationSettings_Alerts() {}
+
+// A new message that has one of these as a whole word notifies the person, if they have joined its conversation and
+// have not muted it.
+type Keywords struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Words         []string               `protobuf:"bytes,1,rep,name=words,proto3" json:"words,omitempty"` // at most 20, of at most 64 bytes each; case does not matter
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Keywords) Reset() {
+	*x = Keywords{}
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[122]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Keywords) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Keywords) ProtoMessage() {}
+
+func (x *Keywords) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[122]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Keywords.ProtoReflect.Descriptor instead.
+func (*Keywords) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{122}
+}
+
+func (x *Keywords) GetWords() []string {
+	if x != nil {
+		return x.Words
+	}
+	return nil
+}
+
 type SetNotificationsRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Settings *NotificationSettings  `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
@@ -7410,7 +7783,7 @@ type SetNotificationsRequest struct {
 
 func (x *SetNotificationsRequest) Reset() {
 	*x = SetNotificationsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[120]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7422,7 +7795,7 @@ func (x *SetNotificationsRequest) String() string {
 func (*SetNotificationsRequest) ProtoMessage() {}
 
 func (x *SetNotificationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[120]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7435,7 +7808,7 @@ func (x *SetNotificationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNotificationsRequest.ProtoReflect.Descriptor instead.
 func (*SetNotificationsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{120}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *SetNotificationsRequest) GetSettings() *NotificationSettings {
@@ -7460,7 +7833,7 @@ type GetNotificationsRequest struct {
 
 func (x *GetNotificationsRequest) Reset() {
 	*x = GetNotificationsRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[121]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7472,7 +7845,7 @@ func (x *GetNotificationsRequest) String() string {
 func (*GetNotificationsRequest) ProtoMessage() {}
 
 func (x *GetNotificationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[121]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7485,7 +7858,7 @@ func (x *GetNotificationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNotificationsRequest.ProtoReflect.Descriptor instead.
 func (*GetNotificationsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{121}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{124}
 }
 
 type NotificationsResponse struct {
@@ -7497,7 +7870,7 @@ type NotificationsResponse struct {
 
 func (x *NotificationsResponse) Reset() {
 	*x = NotificationsResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[122]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7509,7 +7882,7 @@ func (x *NotificationsResponse) String() string {
 func (*NotificationsResponse) ProtoMessage() {}
 
 func (x *NotificationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[122]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7522,7 +7895,7 @@ func (x *NotificationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationsResponse.ProtoReflect.Descriptor instead.
 func (*NotificationsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{122}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *NotificationsResponse) GetSettings() *NotificationSettings {
@@ -7541,7 +7914,7 @@ type StopMailRequest struct {
 
 func (x *StopMailRequest) Reset() {
 	*x = StopMailRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[123]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7553,7 +7926,7 @@ func (x *StopMailRequest) String() string {
 func (*StopMailRequest) ProtoMessage() {}
 
 func (x *StopMailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[123]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7566,7 +7939,7 @@ func (x *StopMailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMailRequest.ProtoReflect.Descriptor instead.
 func (*StopMailRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{123}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *StopMailRequest) GetCode() string {
@@ -7584,7 +7957,7 @@ type StopMailResponse struct {
 
 func (x *StopMailResponse) Reset() {
 	*x = StopMailResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[124]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7596,7 +7969,7 @@ func (x *StopMailResponse) String() string {
 func (*StopMailResponse) ProtoMessage() {}
 
 func (x *StopMailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[124]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7609,7 +7982,7 @@ func (x *StopMailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopMailResponse.ProtoReflect.Descriptor instead.
 func (*StopMailResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{124}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{127}
 }
 
 type BeginTotpRequest struct {
@@ -7621,7 +7994,7 @@ type BeginTotpRequest struct {
 
 func (x *BeginTotpRequest) Reset() {
 	*x = BeginTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[125]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7633,7 +8006,7 @@ func (x *BeginTotpRequest) String() string {
 func (*BeginTotpRequest) ProtoMessage() {}
 
 func (x *BeginTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[125]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7646,7 +8019,7 @@ func (x *BeginTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTotpRequest.ProtoReflect.Descriptor instead.
 func (*BeginTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{125}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *BeginTotpRequest) GetPassword() string {
@@ -7666,7 +8039,7 @@ type BeginTotpResponse struct {
 
 func (x *BeginTotpResponse) Reset() {
 	*x = BeginTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[126]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7678,7 +8051,7 @@ func (x *BeginTotpResponse) String() string {
 func (*BeginTotpResponse) ProtoMessage() {}
 
 func (x *BeginTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[126]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7691,7 +8064,7 @@ func (x *BeginTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTotpResponse.ProtoReflect.Descriptor instead.
 func (*BeginTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{126}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *BeginTotpResponse) GetSecret() string {
@@ -7717,7 +8090,7 @@ type ConfirmTotpRequest struct {
 
 func (x *ConfirmTotpRequest) Reset() {
 	*x = ConfirmTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[127]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7729,7 +8102,7 @@ func (x *ConfirmTotpRequest) String() string {
 func (*ConfirmTotpRequest) ProtoMessage() {}
 
 func (x *ConfirmTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[127]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7742,7 +8115,7 @@ func (x *ConfirmTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTotpRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{127}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ConfirmTotpRequest) GetCode() string {
@@ -7761,7 +8134,7 @@ type ConfirmTotpResponse struct {
 
 func (x *ConfirmTotpResponse) Reset() {
 	*x = ConfirmTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[128]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7773,7 +8146,7 @@ func (x *ConfirmTotpResponse) String() string {
 func (*ConfirmTotpResponse) ProtoMessage() {}
 
 func (x *ConfirmTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[128]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7786,7 +8159,7 @@ func (x *ConfirmTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmTotpResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{128}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ConfirmTotpResponse) GetRecoveryCodes() []string {
@@ -7807,7 +8180,7 @@ type RemoveTotpRequest struct {
 
 func (x *RemoveTotpRequest) Reset() {
 	*x = RemoveTotpRequest{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[129]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7819,7 +8192,7 @@ func (x *RemoveTotpRequest) String() string {
 func (*RemoveTotpRequest) ProtoMessage() {}
 
 func (x *RemoveTotpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[129]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7832,7 +8205,7 @@ func (x *RemoveTotpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTotpRequest.ProtoReflect.Descriptor instead.
 func (*RemoveTotpRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{129}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *RemoveTotpRequest) GetPassword() string {
@@ -7864,7 +8237,7 @@ type RemoveTotpResponse struct {
 
 func (x *RemoveTotpResponse) Reset() {
 	*x = RemoveTotpResponse{}
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[130]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7876,7 +8249,7 @@ func (x *RemoveTotpResponse) String() string {
 func (*RemoveTotpResponse) ProtoMessage() {}
 
 func (x *RemoveTotpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_accounts_proto_msgTypes[130]
+	mi := &file_raftogram_v1_accounts_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7889,14 +8262,14 @@ func (x *RemoveTotpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveTotpResponse.ProtoReflect.Descriptor instead.
 func (*RemoveTotpResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{130}
+	return file_raftogram_v1_accounts_proto_rawDescGZIP(), []int{133}
 }
 
 var File_raftogram_v1_accounts_proto protoreflect.FileDescriptor
 
 const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\n" +
-	"\x1braftogram/v1/accounts.proto\x12\fraftogram.v1\x1a\x18raftogram/v1/hooks.proto\"\xc0\b\n" +
+	"\x1braftogram/v1/accounts.proto\x12\fraftogram.v1\x1a\x18raftogram/v1/hooks.proto\"\xb3\t\n" +
 	"\x04User\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
 	"\fdisplay_name\x18\x02 \x01(\tR\vdisplayName\x12\x15\n" +
@@ -7928,7 +8301,11 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\rneeds_sign_on\x18\x17 \x01(\bH\x05R\vneedsSignOn\x12 \n" +
 	"\vis_end_user\x18\x18 \x01(\bH\x06R\tisEndUser\x12\x1a\n" +
 	"\asubject\x18\x19 \x01(\tH\aR\asubject\x12<\n" +
-	"\bmetadata\x18\x1a \x03(\v2 .raftogram.v1.User.MetadataEntryR\bmetadata\x1a;\n" +
+	"\bmetadata\x18\x1a \x03(\v2 .raftogram.v1.User.MetadataEntryR\bmetadata\x12\x16\n" +
+	"\x05title\x18\x1b \x01(\tH\bR\x05title\x12\x1c\n" +
+	"\bpronouns\x18\x1c \x01(\tH\tR\bpronouns\x12\x16\n" +
+	"\x05phone\x18\x1d \x01(\tH\n" +
+	"R\x05phone\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -7941,7 +8318,10 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\asign_onB\n" +
 	"\n" +
 	"\bend_userB\a\n" +
-	"\x05login\"_\n" +
+	"\x05loginB\x05\n" +
+	"\x03jobB\x11\n" +
+	"\x0fform_of_addressB\t\n" +
+	"\acontact\"_\n" +
 	"\n" +
 	"UserStatus\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\"\n" +
@@ -7971,9 +8351,15 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x14ConfirmLoginResponse\"\x0f\n" +
 	"\rLogoutRequest\"\x10\n" +
 	"\x0eLogoutResponse\"\x0f\n" +
-	"\rWhoAmIRequest\"6\n" +
+	"\rWhoAmIRequest\"\xa9\x01\n" +
 	"\x11SetProfileRequest\x12!\n" +
-	"\fdisplay_name\x18\x01 \x01(\tR\vdisplayName\"\x82\x01\n" +
+	"\fdisplay_name\x18\x01 \x01(\tR\vdisplayName\x12\x16\n" +
+	"\x05title\x18\x02 \x01(\tH\x00R\x05title\x12\x1c\n" +
+	"\bpronouns\x18\x03 \x01(\tH\x01R\bpronouns\x12\x16\n" +
+	"\x05phone\x18\x04 \x01(\tH\x02R\x05phoneB\x05\n" +
+	"\x03jobB\x11\n" +
+	"\x0fform_of_addressB\t\n" +
+	"\acontact\"\x82\x01\n" +
 	"\x15ChangePasswordRequest\x12!\n" +
 	"\fold_password\x18\x01 \x01(\tR\voldPassword\x12!\n" +
 	"\fnew_password\x18\x02 \x01(\tR\vnewPassword\x12#\n" +
@@ -8268,14 +8654,21 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x16SetOrganizationRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04logo\x18\x02 \x01(\fR\x04logo\"\x18\n" +
-	"\x16GetOrganizationRequest\"\xbf\x01\n" +
+	"\x16GetOrganizationRequest\"\xf9\x01\n" +
 	"\x14OrganizationResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\blogo_url\x18\x02 \x01(\tR\alogoUrl\x12\x19\n" +
 	"\bcall_url\x18\x03 \x01(\tR\acallUrl\x125\n" +
 	"\bpatterns\x18\x04 \x03(\v2\x19.raftogram.v1.LinkPatternR\bpatterns\x12\x1d\n" +
-	"\thas_calls\x18\x05 \x01(\bH\x00R\bhasCallsB\a\n" +
-	"\x05calls\"7\n" +
+	"\thas_calls\x18\x05 \x01(\bH\x00R\bhasCalls\x12,\n" +
+	"\x11has_link_previews\x18\x06 \x01(\bH\x01R\x0fhasLinkPreviewsB\a\n" +
+	"\x05callsB\n" +
+	"\n" +
+	"\bpreviews\"7\n" +
+	"\x16SetLinkPreviewsRequest\x12\x1d\n" +
+	"\n" +
+	"is_enabled\x18\x01 \x01(\bR\tisEnabled\"\x19\n" +
+	"\x17SetLinkPreviewsResponse\"7\n" +
 	"\vLinkPattern\x12\x16\n" +
 	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\"c\n" +
@@ -8405,12 +8798,16 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\aweekday\x18\x01 \x01(\rR\aweekday\x12\x1f\n" +
 	"\vfrom_minute\x18\x02 \x01(\rR\n" +
 	"fromMinute\x12\x1b\n" +
-	"\tto_minute\x18\x03 \x01(\rR\btoMinute\"\xa6\x01\n" +
+	"\tto_minute\x18\x03 \x01(\rR\btoMinute\"\xe6\x01\n" +
 	"\x14NotificationSettings\x12\x1e\n" +
 	"\vis_mail_off\x18\x01 \x01(\bR\tisMailOff\x12\x1b\n" +
 	"\ttime_zone\x18\x02 \x01(\tR\btimeZone\x125\n" +
 	"\x05hours\x18\x03 \x03(\v2\x1f.raftogram.v1.NotificationHoursR\x05hours\x12\x1a\n" +
-	"\blanguage\x18\x04 \x01(\tR\blanguage\"\x8f\x01\n" +
+	"\blanguage\x18\x04 \x01(\tR\blanguage\x124\n" +
+	"\bkeywords\x18\x05 \x01(\v2\x16.raftogram.v1.KeywordsH\x00R\bkeywordsB\b\n" +
+	"\x06alerts\" \n" +
+	"\bKeywords\x12\x14\n" +
+	"\x05words\x18\x01 \x03(\tR\x05words\"\x8f\x01\n" +
 	"\x17SetNotificationsRequest\x12>\n" +
 	"\bsettings\x18\x01 \x01(\v2\".raftogram.v1.NotificationSettingsR\bsettings\x124\n" +
 	"\x16is_language_suggestion\x18\x02 \x01(\bR\x14isLanguageSuggestion\"\x19\n" +
@@ -8439,7 +8836,7 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\aSESSION\x10\x01\x12\a\n" +
 	"\x03API\x10\x02\x12\n" +
 	"\n" +
-	"\x06INVITE\x10\x032\xb2,\n" +
+	"\x06INVITE\x10\x032\x92-\n" +
 	"\bAccounts\x12F\n" +
 	"\bRegister\x12\x1d.raftogram.v1.RegisterRequest\x1a\x1b.raftogram.v1.LoginResponse\x12E\n" +
 	"\x05Login\x12\x1a.raftogram.v1.LoginRequest\x1a\x1b.raftogram.v1.LoginResponse\"\x03\x90\x02\x02\x12C\n" +
@@ -8490,7 +8887,8 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x15GetProvisioningStatus\x12*.raftogram.v1.GetProvisioningStatusRequest\x1a+.raftogram.v1.GetProvisioningStatusResponse\"\x03\x90\x02\x01\x12W\n" +
 	"\vGetActivity\x12 .raftogram.v1.GetActivityRequest\x1a!.raftogram.v1.GetActivityResponse\"\x03\x90\x02\x01\x12[\n" +
 	"\x0fSetOrganization\x12$.raftogram.v1.SetOrganizationRequest\x1a\".raftogram.v1.OrganizationResponse\x12I\n" +
-	"\bSetLinks\x12\x1d.raftogram.v1.SetLinksRequest\x1a\x1e.raftogram.v1.SetLinksResponse\x12d\n" +
+	"\bSetLinks\x12\x1d.raftogram.v1.SetLinksRequest\x1a\x1e.raftogram.v1.SetLinksResponse\x12^\n" +
+	"\x0fSetLinkPreviews\x12$.raftogram.v1.SetLinkPreviewsRequest\x1a%.raftogram.v1.SetLinkPreviewsResponse\x12d\n" +
 	"\x12SetRetentionPolicy\x12'.raftogram.v1.SetRetentionPolicyRequest\x1a%.raftogram.v1.RetentionPolicyResponse\x12i\n" +
 	"\x12GetRetentionPolicy\x12'.raftogram.v1.GetRetentionPolicyRequest\x1a%.raftogram.v1.RetentionPolicyResponse\"\x03\x90\x02\x01\x12t\n" +
 	"\x16PreviewRetentionPolicy\x12'.raftogram.v1.SetRetentionPolicyRequest\x1a,.raftogram.v1.PreviewRetentionPolicyResponse\"\x03\x90\x02\x01\x12F\n" +
@@ -8530,7 +8928,7 @@ func file_raftogram_v1_accounts_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_accounts_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 133)
+var file_raftogram_v1_accounts_proto_msgTypes = make([]protoimpl.MessageInfo, 136)
 var file_raftogram_v1_accounts_proto_goTypes = []any{
 	(TokenKind)(0),                         // 0: raftogram.v1.TokenKind
 	(ListUsersRequest_Filter)(0),           // 1: raftogram.v1.ListUsersRequest.Filter
@@ -8618,67 +9016,70 @@ var file_raftogram_v1_accounts_proto_goTypes = []any{
 	(*SetOrganizationRequest)(nil),         // 83: raftogram.v1.SetOrganizationRequest
 	(*GetOrganizationRequest)(nil),         // 84: raftogram.v1.GetOrganizationRequest
 	(*OrganizationResponse)(nil),           // 85: raftogram.v1.OrganizationResponse
-	(*LinkPattern)(nil),                    // 86: raftogram.v1.LinkPattern
-	(*SetLinksRequest)(nil),                // 87: raftogram.v1.SetLinksRequest
-	(*SetLinksResponse)(nil),               // 88: raftogram.v1.SetLinksResponse
-	(*RetentionPolicy)(nil),                // 89: raftogram.v1.RetentionPolicy
-	(*SetRetentionPolicyRequest)(nil),      // 90: raftogram.v1.SetRetentionPolicyRequest
-	(*GetRetentionPolicyRequest)(nil),      // 91: raftogram.v1.GetRetentionPolicyRequest
-	(*RetentionPolicyResponse)(nil),        // 92: raftogram.v1.RetentionPolicyResponse
-	(*PreviewRetentionPolicyResponse)(nil), // 93: raftogram.v1.PreviewRetentionPolicyResponse
-	(*Hold)(nil),                           // 94: raftogram.v1.Hold
-	(*SetHoldRequest)(nil),                 // 95: raftogram.v1.SetHoldRequest
-	(*SetHoldResponse)(nil),                // 96: raftogram.v1.SetHoldResponse
-	(*ReleaseHoldRequest)(nil),             // 97: raftogram.v1.ReleaseHoldRequest
-	(*ReleaseHoldResponse)(nil),            // 98: raftogram.v1.ReleaseHoldResponse
-	(*ListHoldsRequest)(nil),               // 99: raftogram.v1.ListHoldsRequest
-	(*ListHoldsResponse)(nil),              // 100: raftogram.v1.ListHoldsResponse
-	(*GetHoldRequest)(nil),                 // 101: raftogram.v1.GetHoldRequest
-	(*GetHoldResponse)(nil),                // 102: raftogram.v1.GetHoldResponse
-	(*GetLogoRequest)(nil),                 // 103: raftogram.v1.GetLogoRequest
-	(*GetLogoResponse)(nil),                // 104: raftogram.v1.GetLogoResponse
-	(*ListAdminEventsRequest)(nil),         // 105: raftogram.v1.ListAdminEventsRequest
-	(*AdminEvent)(nil),                     // 106: raftogram.v1.AdminEvent
-	(*ListAdminEventsResponse)(nil),        // 107: raftogram.v1.ListAdminEventsResponse
-	(*RenewSessionRequest)(nil),            // 108: raftogram.v1.RenewSessionRequest
-	(*RequestPasswordResetRequest)(nil),    // 109: raftogram.v1.RequestPasswordResetRequest
-	(*RequestPasswordResetResponse)(nil),   // 110: raftogram.v1.RequestPasswordResetResponse
-	(*SetEmailRequest)(nil),                // 111: raftogram.v1.SetEmailRequest
-	(*SetEmailResponse)(nil),               // 112: raftogram.v1.SetEmailResponse
-	(*ConfirmEmailRequest)(nil),            // 113: raftogram.v1.ConfirmEmailRequest
-	(*TestMailRequest)(nil),                // 114: raftogram.v1.TestMailRequest
-	(*TestMailResponse)(nil),               // 115: raftogram.v1.TestMailResponse
-	(*GetMailStatusRequest)(nil),           // 116: raftogram.v1.GetMailStatusRequest
-	(*MailedInvite)(nil),                   // 117: raftogram.v1.MailedInvite
-	(*MailFailure)(nil),                    // 118: raftogram.v1.MailFailure
-	(*GetMailStatusResponse)(nil),          // 119: raftogram.v1.GetMailStatusResponse
-	(*NotificationHours)(nil),              // 120: raftogram.v1.NotificationHours
-	(*NotificationSettings)(nil),           // 121: raftogram.v1.NotificationSettings
-	(*SetNotificationsRequest)(nil),        // 122: raftogram.v1.SetNotificationsRequest
-	(*GetNotificationsRequest)(nil),        // 123: raftogram.v1.GetNotificationsRequest
-	(*NotificationsResponse)(nil),          // 124: raftogram.v1.NotificationsResponse
-	(*StopMailRequest)(nil),                // 125: raftogram.v1.StopMailRequest
-	(*StopMailResponse)(nil),               // 126: raftogram.v1.StopMailResponse
-	(*BeginTotpRequest)(nil),               // 127: raftogram.v1.BeginTotpRequest
-	(*BeginTotpResponse)(nil),              // 128: raftogram.v1.BeginTotpResponse
-	(*ConfirmTotpRequest)(nil),             // 129: raftogram.v1.ConfirmTotpRequest
-	(*ConfirmTotpResponse)(nil),            // 130: raftogram.v1.ConfirmTotpResponse
-	(*RemoveTotpRequest)(nil),              // 131: raftogram.v1.RemoveTotpRequest
-	(*RemoveTotpResponse)(nil),             // 132: raftogram.v1.RemoveTotpResponse
-	nil,                                    // 133: raftogram.v1.User.MetadataEntry
-	nil,                                    // 134: raftogram.v1.SetEndUserRequest.MetadataEntry
-	(*Hook)(nil),                           // 135: raftogram.v1.Hook
+	(*SetLinkPreviewsRequest)(nil),         // 86: raftogram.v1.SetLinkPreviewsRequest
+	(*SetLinkPreviewsResponse)(nil),        // 87: raftogram.v1.SetLinkPreviewsResponse
+	(*LinkPattern)(nil),                    // 88: raftogram.v1.LinkPattern
+	(*SetLinksRequest)(nil),                // 89: raftogram.v1.SetLinksRequest
+	(*SetLinksResponse)(nil),               // 90: raftogram.v1.SetLinksResponse
+	(*RetentionPolicy)(nil),                // 91: raftogram.v1.RetentionPolicy
+	(*SetRetentionPolicyRequest)(nil),      // 92: raftogram.v1.SetRetentionPolicyRequest
+	(*GetRetentionPolicyRequest)(nil),      // 93: raftogram.v1.GetRetentionPolicyRequest
+	(*RetentionPolicyResponse)(nil),        // 94: raftogram.v1.RetentionPolicyResponse
+	(*PreviewRetentionPolicyResponse)(nil), // 95: raftogram.v1.PreviewRetentionPolicyResponse
+	(*Hold)(nil),                           // 96: raftogram.v1.Hold
+	(*SetHoldRequest)(nil),                 // 97: raftogram.v1.SetHoldRequest
+	(*SetHoldResponse)(nil),                // 98: raftogram.v1.SetHoldResponse
+	(*ReleaseHoldRequest)(nil),             // 99: raftogram.v1.ReleaseHoldRequest
+	(*ReleaseHoldResponse)(nil),            // 100: raftogram.v1.ReleaseHoldResponse
+	(*ListHoldsRequest)(nil),               // 101: raftogram.v1.ListHoldsRequest
+	(*ListHoldsResponse)(nil),              // 102: raftogram.v1.ListHoldsResponse
+	(*GetHoldRequest)(nil),                 // 103: raftogram.v1.GetHoldRequest
+	(*GetHoldResponse)(nil),                // 104: raftogram.v1.GetHoldResponse
+	(*GetLogoRequest)(nil),                 // 105: raftogram.v1.GetLogoRequest
+	(*GetLogoResponse)(nil),                // 106: raftogram.v1.GetLogoResponse
+	(*ListAdminEventsRequest)(nil),         // 107: raftogram.v1.ListAdminEventsRequest
+	(*AdminEvent)(nil),                     // 108: raftogram.v1.AdminEvent
+	(*ListAdminEventsResponse)(nil),        // 109: raftogram.v1.ListAdminEventsResponse
+	(*RenewSessionRequest)(nil),            // 110: raftogram.v1.RenewSessionRequest
+	(*RequestPasswordResetRequest)(nil),    // 111: raftogram.v1.RequestPasswordResetRequest
+	(*RequestPasswordResetResponse)(nil),   // 112: raftogram.v1.RequestPasswordResetResponse
+	(*SetEmailRequest)(nil),                // 113: raftogram.v1.SetEmailRequest
+	(*SetEmailResponse)(nil),               // 114: raftogram.v1.SetEmailResponse
+	(*ConfirmEmailRequest)(nil),            // 115: raftogram.v1.ConfirmEmailRequest
+	(*TestMailRequest)(nil),                // 116: raftogram.v1.TestMailRequest
+	(*TestMailResponse)(nil),               // 117: raftogram.v1.TestMailResponse
+	(*GetMailStatusRequest)(nil),           // 118: raftogram.v1.GetMailStatusRequest
+	(*MailedInvite)(nil),                   // 119: raftogram.v1.MailedInvite
+	(*MailFailure)(nil),                    // 120: raftogram.v1.MailFailure
+	(*GetMailStatusResponse)(nil),          // 121: raftogram.v1.GetMailStatusResponse
+	(*NotificationHours)(nil),              // 122: raftogram.v1.NotificationHours
+	(*NotificationSettings)(nil),           // 123: raftogram.v1.NotificationSettings
+	(*Keywords)(nil),                       // 124: raftogram.v1.Keywords
+	(*SetNotificationsRequest)(nil),        // 125: raftogram.v1.SetNotificationsRequest
+	(*GetNotificationsRequest)(nil),        // 126: raftogram.v1.GetNotificationsRequest
+	(*NotificationsResponse)(nil),          // 127: raftogram.v1.NotificationsResponse
+	(*StopMailRequest)(nil),                // 128: raftogram.v1.StopMailRequest
+	(*StopMailResponse)(nil),               // 129: raftogram.v1.StopMailResponse
+	(*BeginTotpRequest)(nil),               // 130: raftogram.v1.BeginTotpRequest
+	(*BeginTotpResponse)(nil),              // 131: raftogram.v1.BeginTotpResponse
+	(*ConfirmTotpRequest)(nil),             // 132: raftogram.v1.ConfirmTotpRequest
+	(*ConfirmTotpResponse)(nil),            // 133: raftogram.v1.ConfirmTotpResponse
+	(*RemoveTotpRequest)(nil),              // 134: raftogram.v1.RemoveTotpRequest
+	(*RemoveTotpResponse)(nil),             // 135: raftogram.v1.RemoveTotpResponse
+	nil,                                    // 136: raftogram.v1.User.MetadataEntry
+	nil,                                    // 137: raftogram.v1.SetEndUserRequest.MetadataEntry
+	(*Hook)(nil),                           // 138: raftogram.v1.Hook
 }
 var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	3,   // 0: raftogram.v1.User.status:type_name -> raftogram.v1.UserStatus
-	133, // 1: raftogram.v1.User.metadata:type_name -> raftogram.v1.User.MetadataEntry
+	136, // 1: raftogram.v1.User.metadata:type_name -> raftogram.v1.User.MetadataEntry
 	2,   // 2: raftogram.v1.UserResponse.user:type_name -> raftogram.v1.User
 	2,   // 3: raftogram.v1.LoginResponse.user:type_name -> raftogram.v1.User
 	2,   // 4: raftogram.v1.GetUsersResponse.users:type_name -> raftogram.v1.User
 	1,   // 5: raftogram.v1.ListUsersRequest.filter:type_name -> raftogram.v1.ListUsersRequest.Filter
 	2,   // 6: raftogram.v1.ListUsersResponse.users:type_name -> raftogram.v1.User
-	134, // 7: raftogram.v1.SetEndUserRequest.metadata:type_name -> raftogram.v1.SetEndUserRequest.MetadataEntry
-	135, // 8: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
+	137, // 7: raftogram.v1.SetEndUserRequest.metadata:type_name -> raftogram.v1.SetEndUserRequest.MetadataEntry
+	138, // 8: raftogram.v1.SetDisabledResponse.paused_hooks:type_name -> raftogram.v1.Hook
 	0,   // 9: raftogram.v1.Token.kind:type_name -> raftogram.v1.TokenKind
 	31,  // 10: raftogram.v1.ListTokensResponse.tokens:type_name -> raftogram.v1.Token
 	31,  // 11: raftogram.v1.BotToken.token:type_name -> raftogram.v1.Token
@@ -8696,156 +9097,159 @@ var file_raftogram_v1_accounts_proto_depIdxs = []int32{
 	72,  // 23: raftogram.v1.ListProvisionedGroupsResponse.groups:type_name -> raftogram.v1.ProvisionedGroup
 	78,  // 24: raftogram.v1.GetProvisioningStatusResponse.errors:type_name -> raftogram.v1.ProvisioningError
 	81,  // 25: raftogram.v1.GetActivityResponse.weeks:type_name -> raftogram.v1.ActivityWeek
-	86,  // 26: raftogram.v1.OrganizationResponse.patterns:type_name -> raftogram.v1.LinkPattern
-	86,  // 27: raftogram.v1.SetLinksRequest.patterns:type_name -> raftogram.v1.LinkPattern
-	86,  // 28: raftogram.v1.SetLinksResponse.patterns:type_name -> raftogram.v1.LinkPattern
-	89,  // 29: raftogram.v1.RetentionPolicyResponse.policy:type_name -> raftogram.v1.RetentionPolicy
-	89,  // 30: raftogram.v1.RetentionPolicyResponse.pending:type_name -> raftogram.v1.RetentionPolicy
-	94,  // 31: raftogram.v1.ListHoldsResponse.holds:type_name -> raftogram.v1.Hold
-	94,  // 32: raftogram.v1.GetHoldResponse.hold:type_name -> raftogram.v1.Hold
-	106, // 33: raftogram.v1.ListAdminEventsResponse.events:type_name -> raftogram.v1.AdminEvent
-	118, // 34: raftogram.v1.GetMailStatusResponse.failures:type_name -> raftogram.v1.MailFailure
-	117, // 35: raftogram.v1.GetMailStatusResponse.invites:type_name -> raftogram.v1.MailedInvite
-	120, // 36: raftogram.v1.NotificationSettings.hours:type_name -> raftogram.v1.NotificationHours
-	121, // 37: raftogram.v1.SetNotificationsRequest.settings:type_name -> raftogram.v1.NotificationSettings
-	121, // 38: raftogram.v1.NotificationsResponse.settings:type_name -> raftogram.v1.NotificationSettings
-	5,   // 39: raftogram.v1.Accounts.Register:input_type -> raftogram.v1.RegisterRequest
-	6,   // 40: raftogram.v1.Accounts.Login:input_type -> raftogram.v1.LoginRequest
-	10,  // 41: raftogram.v1.Accounts.Logout:input_type -> raftogram.v1.LogoutRequest
-	12,  // 42: raftogram.v1.Accounts.WhoAmI:input_type -> raftogram.v1.WhoAmIRequest
-	13,  // 43: raftogram.v1.Accounts.SetProfile:input_type -> raftogram.v1.SetProfileRequest
-	14,  // 44: raftogram.v1.Accounts.ChangePassword:input_type -> raftogram.v1.ChangePasswordRequest
-	16,  // 45: raftogram.v1.Accounts.GetUsers:input_type -> raftogram.v1.GetUsersRequest
-	18,  // 46: raftogram.v1.Accounts.ListUsers:input_type -> raftogram.v1.ListUsersRequest
-	20,  // 47: raftogram.v1.Accounts.CreateInvite:input_type -> raftogram.v1.CreateInviteRequest
-	24,  // 48: raftogram.v1.Accounts.CreateBot:input_type -> raftogram.v1.CreateBotRequest
-	22,  // 49: raftogram.v1.Accounts.SetEndUser:input_type -> raftogram.v1.SetEndUserRequest
-	23,  // 50: raftogram.v1.Accounts.GetEndUser:input_type -> raftogram.v1.GetEndUserRequest
-	25,  // 51: raftogram.v1.Accounts.SetRoles:input_type -> raftogram.v1.SetRolesRequest
-	26,  // 52: raftogram.v1.Accounts.SetDisabled:input_type -> raftogram.v1.SetDisabledRequest
-	28,  // 53: raftogram.v1.Accounts.CreateToken:input_type -> raftogram.v1.CreateTokenRequest
-	30,  // 54: raftogram.v1.Accounts.ListTokens:input_type -> raftogram.v1.ListTokensRequest
-	33,  // 55: raftogram.v1.Accounts.RevokeToken:input_type -> raftogram.v1.RevokeTokenRequest
-	35,  // 56: raftogram.v1.Accounts.AdoptToken:input_type -> raftogram.v1.AdoptTokenRequest
-	37,  // 57: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
-	39,  // 58: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
-	41,  // 59: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
-	42,  // 60: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
-	43,  // 61: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
-	45,  // 62: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
-	46,  // 63: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
-	47,  // 64: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
-	49,  // 65: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
-	51,  // 66: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
-	53,  // 67: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
-	57,  // 68: raftogram.v1.Accounts.SetGuest:input_type -> raftogram.v1.SetGuestRequest
-	60,  // 69: raftogram.v1.Accounts.SetGroup:input_type -> raftogram.v1.SetGroupRequest
-	61,  // 70: raftogram.v1.Accounts.DeleteGroup:input_type -> raftogram.v1.DeleteGroupRequest
-	62,  // 71: raftogram.v1.Accounts.ListGroups:input_type -> raftogram.v1.ListGroupsRequest
-	64,  // 72: raftogram.v1.Accounts.SetGroupChannels:input_type -> raftogram.v1.SetGroupChannelsRequest
-	66,  // 73: raftogram.v1.Accounts.ProvisionUser:input_type -> raftogram.v1.ProvisionUserRequest
-	68,  // 74: raftogram.v1.Accounts.DeprovisionUser:input_type -> raftogram.v1.DeprovisionUserRequest
-	70,  // 75: raftogram.v1.Accounts.ListProvisionedUsers:input_type -> raftogram.v1.ListProvisionedUsersRequest
-	73,  // 76: raftogram.v1.Accounts.ProvisionGroup:input_type -> raftogram.v1.ProvisionGroupRequest
-	75,  // 77: raftogram.v1.Accounts.ListProvisionedGroups:input_type -> raftogram.v1.ListProvisionedGroupsRequest
-	77,  // 78: raftogram.v1.Accounts.GetProvisioningStatus:input_type -> raftogram.v1.GetProvisioningStatusRequest
-	80,  // 79: raftogram.v1.Accounts.GetActivity:input_type -> raftogram.v1.GetActivityRequest
-	83,  // 80: raftogram.v1.Accounts.SetOrganization:input_type -> raftogram.v1.SetOrganizationRequest
-	87,  // 81: raftogram.v1.Accounts.SetLinks:input_type -> raftogram.v1.SetLinksRequest
-	90,  // 82: raftogram.v1.Accounts.SetRetentionPolicy:input_type -> raftogram.v1.SetRetentionPolicyRequest
-	91,  // 83: raftogram.v1.Accounts.GetRetentionPolicy:input_type -> raftogram.v1.GetRetentionPolicyRequest
-	90,  // 84: raftogram.v1.Accounts.PreviewRetentionPolicy:input_type -> raftogram.v1.SetRetentionPolicyRequest
-	95,  // 85: raftogram.v1.Accounts.SetHold:input_type -> raftogram.v1.SetHoldRequest
-	97,  // 86: raftogram.v1.Accounts.ReleaseHold:input_type -> raftogram.v1.ReleaseHoldRequest
-	99,  // 87: raftogram.v1.Accounts.ListHolds:input_type -> raftogram.v1.ListHoldsRequest
-	101, // 88: raftogram.v1.Accounts.GetHold:input_type -> raftogram.v1.GetHoldRequest
-	84,  // 89: raftogram.v1.Accounts.GetOrganization:input_type -> raftogram.v1.GetOrganizationRequest
-	103, // 90: raftogram.v1.Accounts.GetLogo:input_type -> raftogram.v1.GetLogoRequest
-	105, // 91: raftogram.v1.Accounts.ListAdminEvents:input_type -> raftogram.v1.ListAdminEventsRequest
-	108, // 92: raftogram.v1.Accounts.RenewSession:input_type -> raftogram.v1.RenewSessionRequest
-	109, // 93: raftogram.v1.Accounts.RequestPasswordReset:input_type -> raftogram.v1.RequestPasswordResetRequest
-	111, // 94: raftogram.v1.Accounts.SetEmail:input_type -> raftogram.v1.SetEmailRequest
-	113, // 95: raftogram.v1.Accounts.ConfirmEmail:input_type -> raftogram.v1.ConfirmEmailRequest
-	114, // 96: raftogram.v1.Accounts.TestMail:input_type -> raftogram.v1.TestMailRequest
-	116, // 97: raftogram.v1.Accounts.GetMailStatus:input_type -> raftogram.v1.GetMailStatusRequest
-	122, // 98: raftogram.v1.Accounts.SetNotifications:input_type -> raftogram.v1.SetNotificationsRequest
-	123, // 99: raftogram.v1.Accounts.GetNotifications:input_type -> raftogram.v1.GetNotificationsRequest
-	125, // 100: raftogram.v1.Accounts.StopMail:input_type -> raftogram.v1.StopMailRequest
-	127, // 101: raftogram.v1.Accounts.BeginTotp:input_type -> raftogram.v1.BeginTotpRequest
-	129, // 102: raftogram.v1.Accounts.ConfirmTotp:input_type -> raftogram.v1.ConfirmTotpRequest
-	131, // 103: raftogram.v1.Accounts.RemoveTotp:input_type -> raftogram.v1.RemoveTotpRequest
-	8,   // 104: raftogram.v1.Accounts.ConfirmLogin:input_type -> raftogram.v1.ConfirmLoginRequest
-	7,   // 105: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
-	7,   // 106: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
-	11,  // 107: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
-	4,   // 108: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
-	4,   // 109: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
-	15,  // 110: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
-	17,  // 111: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
-	19,  // 112: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
-	21,  // 113: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
-	4,   // 114: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
-	4,   // 115: raftogram.v1.Accounts.SetEndUser:output_type -> raftogram.v1.UserResponse
-	4,   // 116: raftogram.v1.Accounts.GetEndUser:output_type -> raftogram.v1.UserResponse
-	4,   // 117: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
-	27,  // 118: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
-	29,  // 119: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
-	32,  // 120: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
-	34,  // 121: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
-	36,  // 122: raftogram.v1.Accounts.AdoptToken:output_type -> raftogram.v1.AdoptTokenResponse
-	38,  // 123: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
-	40,  // 124: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
-	4,   // 125: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
-	4,   // 126: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
-	44,  // 127: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
-	4,   // 128: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
-	4,   // 129: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
-	48,  // 130: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
-	50,  // 131: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
-	52,  // 132: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
-	56,  // 133: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
-	4,   // 134: raftogram.v1.Accounts.SetGuest:output_type -> raftogram.v1.UserResponse
-	59,  // 135: raftogram.v1.Accounts.SetGroup:output_type -> raftogram.v1.GroupResponse
-	59,  // 136: raftogram.v1.Accounts.DeleteGroup:output_type -> raftogram.v1.GroupResponse
-	63,  // 137: raftogram.v1.Accounts.ListGroups:output_type -> raftogram.v1.ListGroupsResponse
-	59,  // 138: raftogram.v1.Accounts.SetGroupChannels:output_type -> raftogram.v1.GroupResponse
-	67,  // 139: raftogram.v1.Accounts.ProvisionUser:output_type -> raftogram.v1.ProvisionUserResponse
-	69,  // 140: raftogram.v1.Accounts.DeprovisionUser:output_type -> raftogram.v1.DeprovisionUserResponse
-	71,  // 141: raftogram.v1.Accounts.ListProvisionedUsers:output_type -> raftogram.v1.ListProvisionedUsersResponse
-	74,  // 142: raftogram.v1.Accounts.ProvisionGroup:output_type -> raftogram.v1.ProvisionGroupResponse
-	76,  // 143: raftogram.v1.Accounts.ListProvisionedGroups:output_type -> raftogram.v1.ListProvisionedGroupsResponse
-	79,  // 144: raftogram.v1.Accounts.GetProvisioningStatus:output_type -> raftogram.v1.GetProvisioningStatusResponse
-	82,  // 145: raftogram.v1.Accounts.GetActivity:output_type -> raftogram.v1.GetActivityResponse
-	85,  // 146: raftogram.v1.Accounts.SetOrganization:output_type -> raftogram.v1.OrganizationResponse
-	88,  // 147: raftogram.v1.Accounts.SetLinks:output_type -> raftogram.v1.SetLinksResponse
-	92,  // 148: raftogram.v1.Accounts.SetRetentionPolicy:output_type -> raftogram.v1.RetentionPolicyResponse
-	92,  // 149: raftogram.v1.Accounts.GetRetentionPolicy:output_type -> raftogram.v1.RetentionPolicyResponse
-	93,  // 150: raftogram.v1.Accounts.PreviewRetentionPolicy:output_type -> raftogram.v1.PreviewRetentionPolicyResponse
-	96,  // 151: raftogram.v1.Accounts.SetHold:output_type -> raftogram.v1.SetHoldResponse
-	98,  // 152: raftogram.v1.Accounts.ReleaseHold:output_type -> raftogram.v1.ReleaseHoldResponse
-	100, // 153: raftogram.v1.Accounts.ListHolds:output_type -> raftogram.v1.ListHoldsResponse
-	102, // 154: raftogram.v1.Accounts.GetHold:output_type -> raftogram.v1.GetHoldResponse
-	85,  // 155: raftogram.v1.Accounts.GetOrganization:output_type -> raftogram.v1.OrganizationResponse
-	104, // 156: raftogram.v1.Accounts.GetLogo:output_type -> raftogram.v1.GetLogoResponse
-	107, // 157: raftogram.v1.Accounts.ListAdminEvents:output_type -> raftogram.v1.ListAdminEventsResponse
-	7,   // 158: raftogram.v1.Accounts.RenewSession:output_type -> raftogram.v1.LoginResponse
-	110, // 159: raftogram.v1.Accounts.RequestPasswordReset:output_type -> raftogram.v1.RequestPasswordResetResponse
-	112, // 160: raftogram.v1.Accounts.SetEmail:output_type -> raftogram.v1.SetEmailResponse
-	4,   // 161: raftogram.v1.Accounts.ConfirmEmail:output_type -> raftogram.v1.UserResponse
-	115, // 162: raftogram.v1.Accounts.TestMail:output_type -> raftogram.v1.TestMailResponse
-	119, // 163: raftogram.v1.Accounts.GetMailStatus:output_type -> raftogram.v1.GetMailStatusResponse
-	124, // 164: raftogram.v1.Accounts.SetNotifications:output_type -> raftogram.v1.NotificationsResponse
-	124, // 165: raftogram.v1.Accounts.GetNotifications:output_type -> raftogram.v1.NotificationsResponse
-	126, // 166: raftogram.v1.Accounts.StopMail:output_type -> raftogram.v1.StopMailResponse
-	128, // 167: raftogram.v1.Accounts.BeginTotp:output_type -> raftogram.v1.BeginTotpResponse
-	130, // 168: raftogram.v1.Accounts.ConfirmTotp:output_type -> raftogram.v1.ConfirmTotpResponse
-	132, // 169: raftogram.v1.Accounts.RemoveTotp:output_type -> raftogram.v1.RemoveTotpResponse
-	9,   // 170: raftogram.v1.Accounts.ConfirmLogin:output_type -> raftogram.v1.ConfirmLoginResponse
-	105, // [105:171] is the sub-list for method output_type
-	39,  // [39:105] is the sub-list for method input_type
-	39,  // [39:39] is the sub-list for extension type_name
-	39,  // [39:39] is the sub-list for extension extendee
-	0,   // [0:39] is the sub-list for field type_name
+	88,  // 26: raftogram.v1.OrganizationResponse.patterns:type_name -> raftogram.v1.LinkPattern
+	88,  // 27: raftogram.v1.SetLinksRequest.patterns:type_name -> raftogram.v1.LinkPattern
+	88,  // 28: raftogram.v1.SetLinksResponse.patterns:type_name -> raftogram.v1.LinkPattern
+	91,  // 29: raftogram.v1.RetentionPolicyResponse.policy:type_name -> raftogram.v1.RetentionPolicy
+	91,  // 30: raftogram.v1.RetentionPolicyResponse.pending:type_name -> raftogram.v1.RetentionPolicy
+	96,  // 31: raftogram.v1.ListHoldsResponse.holds:type_name -> raftogram.v1.Hold
+	96,  // 32: raftogram.v1.GetHoldResponse.hold:type_name -> raftogram.v1.Hold
+	108, // 33: raftogram.v1.ListAdminEventsResponse.events:type_name -> raftogram.v1.AdminEvent
+	120, // 34: raftogram.v1.GetMailStatusResponse.failures:type_name -> raftogram.v1.MailFailure
+	119, // 35: raftogram.v1.GetMailStatusResponse.invites:type_name -> raftogram.v1.MailedInvite
+	122, // 36: raftogram.v1.NotificationSettings.hours:type_name -> raftogram.v1.NotificationHours
+	124, // 37: raftogram.v1.NotificationSettings.keywords:type_name -> raftogram.v1.Keywords
+	123, // 38: raftogram.v1.SetNotificationsRequest.settings:type_name -> raftogram.v1.NotificationSettings
+	123, // 39: raftogram.v1.NotificationsResponse.settings:type_name -> raftogram.v1.NotificationSettings
+	5,   // 40: raftogram.v1.Accounts.Register:input_type -> raftogram.v1.RegisterRequest
+	6,   // 41: raftogram.v1.Accounts.Login:input_type -> raftogram.v1.LoginRequest
+	10,  // 42: raftogram.v1.Accounts.Logout:input_type -> raftogram.v1.LogoutRequest
+	12,  // 43: raftogram.v1.Accounts.WhoAmI:input_type -> raftogram.v1.WhoAmIRequest
+	13,  // 44: raftogram.v1.Accounts.SetProfile:input_type -> raftogram.v1.SetProfileRequest
+	14,  // 45: raftogram.v1.Accounts.ChangePassword:input_type -> raftogram.v1.ChangePasswordRequest
+	16,  // 46: raftogram.v1.Accounts.GetUsers:input_type -> raftogram.v1.GetUsersRequest
+	18,  // 47: raftogram.v1.Accounts.ListUsers:input_type -> raftogram.v1.ListUsersRequest
+	20,  // 48: raftogram.v1.Accounts.CreateInvite:input_type -> raftogram.v1.CreateInviteRequest
+	24,  // 49: raftogram.v1.Accounts.CreateBot:input_type -> raftogram.v1.CreateBotRequest
+	22,  // 50: raftogram.v1.Accounts.SetEndUser:input_type -> raftogram.v1.SetEndUserRequest
+	23,  // 51: raftogram.v1.Accounts.GetEndUser:input_type -> raftogram.v1.GetEndUserRequest
+	25,  // 52: raftogram.v1.Accounts.SetRoles:input_type -> raftogram.v1.SetRolesRequest
+	26,  // 53: raftogram.v1.Accounts.SetDisabled:input_type -> raftogram.v1.SetDisabledRequest
+	28,  // 54: raftogram.v1.Accounts.CreateToken:input_type -> raftogram.v1.CreateTokenRequest
+	30,  // 55: raftogram.v1.Accounts.ListTokens:input_type -> raftogram.v1.ListTokensRequest
+	33,  // 56: raftogram.v1.Accounts.RevokeToken:input_type -> raftogram.v1.RevokeTokenRequest
+	35,  // 57: raftogram.v1.Accounts.AdoptToken:input_type -> raftogram.v1.AdoptTokenRequest
+	37,  // 58: raftogram.v1.Accounts.SuggestUserId:input_type -> raftogram.v1.SuggestUserIdRequest
+	39,  // 59: raftogram.v1.Accounts.GetLoginOptions:input_type -> raftogram.v1.GetLoginOptionsRequest
+	41,  // 60: raftogram.v1.Accounts.CreateUser:input_type -> raftogram.v1.CreateUserRequest
+	42,  // 61: raftogram.v1.Accounts.LinkIdentity:input_type -> raftogram.v1.LinkIdentityRequest
+	43,  // 62: raftogram.v1.Accounts.ConnectIdentity:input_type -> raftogram.v1.ConnectIdentityRequest
+	45,  // 63: raftogram.v1.Accounts.SetStatus:input_type -> raftogram.v1.SetStatusRequest
+	46,  // 64: raftogram.v1.Accounts.SetAvatar:input_type -> raftogram.v1.SetAvatarRequest
+	47,  // 65: raftogram.v1.Accounts.GetAvatar:input_type -> raftogram.v1.GetAvatarRequest
+	49,  // 66: raftogram.v1.Accounts.GetOnline:input_type -> raftogram.v1.GetOnlineRequest
+	51,  // 67: raftogram.v1.Accounts.EraseUser:input_type -> raftogram.v1.EraseUserRequest
+	53,  // 68: raftogram.v1.Accounts.ListHandovers:input_type -> raftogram.v1.ListHandoversRequest
+	57,  // 69: raftogram.v1.Accounts.SetGuest:input_type -> raftogram.v1.SetGuestRequest
+	60,  // 70: raftogram.v1.Accounts.SetGroup:input_type -> raftogram.v1.SetGroupRequest
+	61,  // 71: raftogram.v1.Accounts.DeleteGroup:input_type -> raftogram.v1.DeleteGroupRequest
+	62,  // 72: raftogram.v1.Accounts.ListGroups:input_type -> raftogram.v1.ListGroupsRequest
+	64,  // 73: raftogram.v1.Accounts.SetGroupChannels:input_type -> raftogram.v1.SetGroupChannelsRequest
+	66,  // 74: raftogram.v1.Accounts.ProvisionUser:input_type -> raftogram.v1.ProvisionUserRequest
+	68,  // 75: raftogram.v1.Accounts.DeprovisionUser:input_type -> raftogram.v1.DeprovisionUserRequest
+	70,  // 76: raftogram.v1.Accounts.ListProvisionedUsers:input_type -> raftogram.v1.ListProvisionedUsersRequest
+	73,  // 77: raftogram.v1.Accounts.ProvisionGroup:input_type -> raftogram.v1.ProvisionGroupRequest
+	75,  // 78: raftogram.v1.Accounts.ListProvisionedGroups:input_type -> raftogram.v1.ListProvisionedGroupsRequest
+	77,  // 79: raftogram.v1.Accounts.GetProvisioningStatus:input_type -> raftogram.v1.GetProvisioningStatusRequest
+	80,  // 80: raftogram.v1.Accounts.GetActivity:input_type -> raftogram.v1.GetActivityRequest
+	83,  // 81: raftogram.v1.Accounts.SetOrganization:input_type -> raftogram.v1.SetOrganizationRequest
+	89,  // 82: raftogram.v1.Accounts.SetLinks:input_type -> raftogram.v1.SetLinksRequest
+	86,  // 83: raftogram.v1.Accounts.SetLinkPreviews:input_type -> raftogram.v1.SetLinkPreviewsRequest
+	92,  // 84: raftogram.v1.Accounts.SetRetentionPolicy:input_type -> raftogram.v1.SetRetentionPolicyRequest
+	93,  // 85: raftogram.v1.Accounts.GetRetentionPolicy:input_type -> raftogram.v1.GetRetentionPolicyRequest
+	92,  // 86: raftogram.v1.Accounts.PreviewRetentionPolicy:input_type -> raftogram.v1.SetRetentionPolicyRequest
+	97,  // 87: raftogram.v1.Accounts.SetHold:input_type -> raftogram.v1.SetHoldRequest
+	99,  // 88: raftogram.v1.Accounts.ReleaseHold:input_type -> raftogram.v1.ReleaseHoldRequest
+	101, // 89: raftogram.v1.Accounts.ListHolds:input_type -> raftogram.v1.ListHoldsRequest
+	103, // 90: raftogram.v1.Accounts.GetHold:input_type -> raftogram.v1.GetHoldRequest
+	84,  // 91: raftogram.v1.Accounts.GetOrganization:input_type -> raftogram.v1.GetOrganizationRequest
+	105, // 92: raftogram.v1.Accounts.GetLogo:input_type -> raftogram.v1.GetLogoRequest
+	107, // 93: raftogram.v1.Accounts.ListAdminEvents:input_type -> raftogram.v1.ListAdminEventsRequest
+	110, // 94: raftogram.v1.Accounts.RenewSession:input_type -> raftogram.v1.RenewSessionRequest
+	111, // 95: raftogram.v1.Accounts.RequestPasswordReset:input_type -> raftogram.v1.RequestPasswordResetRequest
+	113, // 96: raftogram.v1.Accounts.SetEmail:input_type -> raftogram.v1.SetEmailRequest
+	115, // 97: raftogram.v1.Accounts.ConfirmEmail:input_type -> raftogram.v1.ConfirmEmailRequest
+	116, // 98: raftogram.v1.Accounts.TestMail:input_type -> raftogram.v1.TestMailRequest
+	118, // 99: raftogram.v1.Accounts.GetMailStatus:input_type -> raftogram.v1.GetMailStatusRequest
+	125, // 100: raftogram.v1.Accounts.SetNotifications:input_type -> raftogram.v1.SetNotificationsRequest
+	126, // 101: raftogram.v1.Accounts.GetNotifications:input_type -> raftogram.v1.GetNotificationsRequest
+	128, // 102: raftogram.v1.Accounts.StopMail:input_type -> raftogram.v1.StopMailRequest
+	130, // 103: raftogram.v1.Accounts.BeginTotp:input_type -> raftogram.v1.BeginTotpRequest
+	132, // 104: raftogram.v1.Accounts.ConfirmTotp:input_type -> raftogram.v1.ConfirmTotpRequest
+	134, // 105: raftogram.v1.Accounts.RemoveTotp:input_type -> raftogram.v1.RemoveTotpRequest
+	8,   // 106: raftogram.v1.Accounts.ConfirmLogin:input_type -> raftogram.v1.ConfirmLoginRequest
+	7,   // 107: raftogram.v1.Accounts.Register:output_type -> raftogram.v1.LoginResponse
+	7,   // 108: raftogram.v1.Accounts.Login:output_type -> raftogram.v1.LoginResponse
+	11,  // 109: raftogram.v1.Accounts.Logout:output_type -> raftogram.v1.LogoutResponse
+	4,   // 110: raftogram.v1.Accounts.WhoAmI:output_type -> raftogram.v1.UserResponse
+	4,   // 111: raftogram.v1.Accounts.SetProfile:output_type -> raftogram.v1.UserResponse
+	15,  // 112: raftogram.v1.Accounts.ChangePassword:output_type -> raftogram.v1.ChangePasswordResponse
+	17,  // 113: raftogram.v1.Accounts.GetUsers:output_type -> raftogram.v1.GetUsersResponse
+	19,  // 114: raftogram.v1.Accounts.ListUsers:output_type -> raftogram.v1.ListUsersResponse
+	21,  // 115: raftogram.v1.Accounts.CreateInvite:output_type -> raftogram.v1.CreateInviteResponse
+	4,   // 116: raftogram.v1.Accounts.CreateBot:output_type -> raftogram.v1.UserResponse
+	4,   // 117: raftogram.v1.Accounts.SetEndUser:output_type -> raftogram.v1.UserResponse
+	4,   // 118: raftogram.v1.Accounts.GetEndUser:output_type -> raftogram.v1.UserResponse
+	4,   // 119: raftogram.v1.Accounts.SetRoles:output_type -> raftogram.v1.UserResponse
+	27,  // 120: raftogram.v1.Accounts.SetDisabled:output_type -> raftogram.v1.SetDisabledResponse
+	29,  // 121: raftogram.v1.Accounts.CreateToken:output_type -> raftogram.v1.CreateTokenResponse
+	32,  // 122: raftogram.v1.Accounts.ListTokens:output_type -> raftogram.v1.ListTokensResponse
+	34,  // 123: raftogram.v1.Accounts.RevokeToken:output_type -> raftogram.v1.RevokeTokenResponse
+	36,  // 124: raftogram.v1.Accounts.AdoptToken:output_type -> raftogram.v1.AdoptTokenResponse
+	38,  // 125: raftogram.v1.Accounts.SuggestUserId:output_type -> raftogram.v1.SuggestUserIdResponse
+	40,  // 126: raftogram.v1.Accounts.GetLoginOptions:output_type -> raftogram.v1.GetLoginOptionsResponse
+	4,   // 127: raftogram.v1.Accounts.CreateUser:output_type -> raftogram.v1.UserResponse
+	4,   // 128: raftogram.v1.Accounts.LinkIdentity:output_type -> raftogram.v1.UserResponse
+	44,  // 129: raftogram.v1.Accounts.ConnectIdentity:output_type -> raftogram.v1.ConnectIdentityResponse
+	4,   // 130: raftogram.v1.Accounts.SetStatus:output_type -> raftogram.v1.UserResponse
+	4,   // 131: raftogram.v1.Accounts.SetAvatar:output_type -> raftogram.v1.UserResponse
+	48,  // 132: raftogram.v1.Accounts.GetAvatar:output_type -> raftogram.v1.GetAvatarResponse
+	50,  // 133: raftogram.v1.Accounts.GetOnline:output_type -> raftogram.v1.GetOnlineResponse
+	52,  // 134: raftogram.v1.Accounts.EraseUser:output_type -> raftogram.v1.EraseUserResponse
+	56,  // 135: raftogram.v1.Accounts.ListHandovers:output_type -> raftogram.v1.ListHandoversResponse
+	4,   // 136: raftogram.v1.Accounts.SetGuest:output_type -> raftogram.v1.UserResponse
+	59,  // 137: raftogram.v1.Accounts.SetGroup:output_type -> raftogram.v1.GroupResponse
+	59,  // 138: raftogram.v1.Accounts.DeleteGroup:output_type -> raftogram.v1.GroupResponse
+	63,  // 139: raftogram.v1.Accounts.ListGroups:output_type -> raftogram.v1.ListGroupsResponse
+	59,  // 140: raftogram.v1.Accounts.SetGroupChannels:output_type -> raftogram.v1.GroupResponse
+	67,  // 141: raftogram.v1.Accounts.ProvisionUser:output_type -> raftogram.v1.ProvisionUserResponse
+	69,  // 142: raftogram.v1.Accounts.DeprovisionUser:output_type -> raftogram.v1.DeprovisionUserResponse
+	71,  // 143: raftogram.v1.Accounts.ListProvisionedUsers:output_type -> raftogram.v1.ListProvisionedUsersResponse
+	74,  // 144: raftogram.v1.Accounts.ProvisionGroup:output_type -> raftogram.v1.ProvisionGroupResponse
+	76,  // 145: raftogram.v1.Accounts.ListProvisionedGroups:output_type -> raftogram.v1.ListProvisionedGroupsResponse
+	79,  // 146: raftogram.v1.Accounts.GetProvisioningStatus:output_type -> raftogram.v1.GetProvisioningStatusResponse
+	82,  // 147: raftogram.v1.Accounts.GetActivity:output_type -> raftogram.v1.GetActivityResponse
+	85,  // 148: raftogram.v1.Accounts.SetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	90,  // 149: raftogram.v1.Accounts.SetLinks:output_type -> raftogram.v1.SetLinksResponse
+	87,  // 150: raftogram.v1.Accounts.SetLinkPreviews:output_type -> raftogram.v1.SetLinkPreviewsResponse
+	94,  // 151: raftogram.v1.Accounts.SetRetentionPolicy:output_type -> raftogram.v1.RetentionPolicyResponse
+	94,  // 152: raftogram.v1.Accounts.GetRetentionPolicy:output_type -> raftogram.v1.RetentionPolicyResponse
+	95,  // 153: raftogram.v1.Accounts.PreviewRetentionPolicy:output_type -> raftogram.v1.PreviewRetentionPolicyResponse
+	98,  // 154: raftogram.v1.Accounts.SetHold:output_type -> raftogram.v1.SetHoldResponse
+	100, // 155: raftogram.v1.Accounts.ReleaseHold:output_type -> raftogram.v1.ReleaseHoldResponse
+	102, // 156: raftogram.v1.Accounts.ListHolds:output_type -> raftogram.v1.ListHoldsResponse
+	104, // 157: raftogram.v1.Accounts.GetHold:output_type -> raftogram.v1.GetHoldResponse
+	85,  // 158: raftogram.v1.Accounts.GetOrganization:output_type -> raftogram.v1.OrganizationResponse
+	106, // 159: raftogram.v1.Accounts.GetLogo:output_type -> raftogram.v1.GetLogoResponse
+	109, // 160: raftogram.v1.Accounts.ListAdminEvents:output_type -> raftogram.v1.ListAdminEventsResponse
+	7,   // 161: raftogram.v1.Accounts.RenewSession:output_type -> raftogram.v1.LoginResponse
+	112, // 162: raftogram.v1.Accounts.RequestPasswordReset:output_type -> raftogram.v1.RequestPasswordResetResponse
+	114, // 163: raftogram.v1.Accounts.SetEmail:output_type -> raftogram.v1.SetEmailResponse
+	4,   // 164: raftogram.v1.Accounts.ConfirmEmail:output_type -> raftogram.v1.UserResponse
+	117, // 165: raftogram.v1.Accounts.TestMail:output_type -> raftogram.v1.TestMailResponse
+	121, // 166: raftogram.v1.Accounts.GetMailStatus:output_type -> raftogram.v1.GetMailStatusResponse
+	127, // 167: raftogram.v1.Accounts.SetNotifications:output_type -> raftogram.v1.NotificationsResponse
+	127, // 168: raftogram.v1.Accounts.GetNotifications:output_type -> raftogram.v1.NotificationsResponse
+	129, // 169: raftogram.v1.Accounts.StopMail:output_type -> raftogram.v1.StopMailResponse
+	131, // 170: raftogram.v1.Accounts.BeginTotp:output_type -> raftogram.v1.BeginTotpResponse
+	133, // 171: raftogram.v1.Accounts.ConfirmTotp:output_type -> raftogram.v1.ConfirmTotpResponse
+	135, // 172: raftogram.v1.Accounts.RemoveTotp:output_type -> raftogram.v1.RemoveTotpResponse
+	9,   // 173: raftogram.v1.Accounts.ConfirmLogin:output_type -> raftogram.v1.ConfirmLoginResponse
+	107, // [107:174] is the sub-list for method output_type
+	40,  // [40:107] is the sub-list for method input_type
+	40,  // [40:40] is the sub-list for extension type_name
+	40,  // [40:40] is the sub-list for extension extendee
+	0,   // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_accounts_proto_init() }
@@ -8863,6 +9267,14 @@ func file_raftogram_v1_accounts_proto_init() {
 		(*User_NeedsSignOn)(nil),
 		(*User_IsEndUser)(nil),
 		(*User_Subject)(nil),
+		(*User_Title)(nil),
+		(*User_Pronouns)(nil),
+		(*User_Phone)(nil),
+	}
+	file_raftogram_v1_accounts_proto_msgTypes[11].OneofWrappers = []any{
+		(*SetProfileRequest_Title)(nil),
+		(*SetProfileRequest_Pronouns)(nil),
+		(*SetProfileRequest_Phone)(nil),
 	}
 	file_raftogram_v1_accounts_proto_msgTypes[27].OneofWrappers = []any{
 		(*CreateTokenResponse_SlackApiUrl)(nil),
@@ -8872,9 +9284,13 @@ func file_raftogram_v1_accounts_proto_init() {
 	}
 	file_raftogram_v1_accounts_proto_msgTypes[83].OneofWrappers = []any{
 		(*OrganizationResponse_HasCalls)(nil),
+		(*OrganizationResponse_HasLinkPreviews)(nil),
 	}
-	file_raftogram_v1_accounts_proto_msgTypes[104].OneofWrappers = []any{
+	file_raftogram_v1_accounts_proto_msgTypes[106].OneofWrappers = []any{
 		(*AdminEvent_Detail)(nil),
+	}
+	file_raftogram_v1_accounts_proto_msgTypes[121].OneofWrappers = []any{
+		(*NotificationSettings_Keywords)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -8882,7 +9298,7 @@ func file_raftogram_v1_accounts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_accounts_proto_rawDesc), len(file_raftogram_v1_accounts_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   133,
+			NumMessages:   136,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

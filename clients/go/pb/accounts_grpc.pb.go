@@ -65,6 +65,7 @@ const (
 	Accounts_GetActivity_FullMethodName            = "/raftogram.v1.Accounts/GetActivity"
 	Accounts_SetOrganization_FullMethodName        = "/raftogram.v1.Accounts/SetOrganization"
 	Accounts_SetLinks_FullMethodName               = "/raftogram.v1.Accounts/SetLinks"
+	Accounts_SetLinkPreviews_FullMethodName        = "/raftogram.v1.Accounts/SetLinkPreviews"
 	Accounts_SetRetentionPolicy_FullMethodName     = "/raftogram.v1.Accounts/SetRetentionPolicy"
 	Accounts_GetRetentionPolicy_FullMethodName     = "/raftogram.v1.Accounts/GetRetentionPolicy"
 	Accounts_PreviewRetentionPolicy_FullMethodName = "/raftogram.v1.Accounts/PreviewRetentionPolicy"
@@ -110,7 +111,7 @@ type AccountsClient interface {
 	Logout(ctx context.Context, in *LogoutRequest, opts ...grpc.CallOption) (*LogoutResponse, error)
 	// Describes the caller, with or without an account.
 	WhoAmI(ctx context.Context, in *WhoAmIRequest, opts ...grpc.CallOption) (*UserResponse, error)
-	// Changes the caller's display name.
+	// Changes the caller's display name, title, pronouns or phone number.
 	SetProfile(ctx context.Context, in *SetProfileRequest, opts ...grpc.CallOption) (*UserResponse, error)
 	// Changes the caller's password, and revokes all other tokens of the account.
 	ChangePassword(ctx context.Context, in *ChangePasswordRequest, opts ...grpc.CallOption) (*ChangePasswordResponse, error)
@@ -230,6 +231,8 @@ type AccountsClient interface {
 	SetOrganization(ctx context.Context, in *SetOrganizationRequest, opts ...grpc.CallOption) (*OrganizationResponse, error)
 	// Replaces the addresses that calls and ticket numbers lead to. No node fetches them.
 	SetLinks(ctx context.Context, in *SetLinksRequest, opts ...grpc.CallOption) (*SetLinksResponse, error)
+	// Turns the previews of outside links on or off. While they are on, nodes fetch the public pages that members name.
+	SetLinkPreviews(ctx context.Context, in *SetLinkPreviewsRequest, opts ...grpc.CallOption) (*SetLinkPreviewsResponse, error)
 	// Sets after how long messages and their files are deleted, in all conversations of each kind. A channel's own
 	// shorter limit still applies. An age that deletes less takes effect at once, and one that deletes more only after
 	// the delay. Another call replaces what is still pending.
@@ -730,6 +733,16 @@ func (c *accountsClient) SetLinks(ctx context.Context, in *SetLinksRequest, opts
 	return out, nil
 }
 
+func (c *accountsClient) SetLinkPreviews(ctx context.Context, in *SetLinkPreviewsRequest, opts ...grpc.CallOption) (*SetLinkPreviewsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SetLinkPreviewsResponse)
+	err := c.cc.Invoke(ctx, Accounts_SetLinkPreviews_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *accountsClient) SetRetentionPolicy(ctx context.Context, in *SetRetentionPolicyRequest, opts ...grpc.CallOption) (*RetentionPolicyResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(RetentionPolicyResponse)
@@ -980,7 +993,7 @@ type AccountsServer interface {
 	Logout(context.Context, *LogoutRequest) (*LogoutResponse, error)
 	// Describes the caller, with or without an account.
 	WhoAmI(context.Context, *WhoAmIRequest) (*UserResponse, error)
-	// Changes the caller's display name.
+	// Changes the caller's display name, title, pronouns or phone number.
 	SetProfile(context.Context, *SetProfileRequest) (*UserResponse, error)
 	// Changes the caller's password, and revokes all other tokens of the account.
 	ChangePassword(context.Context, *ChangePasswordRequest) (*ChangePasswordResponse, error)
@@ -1100,6 +1113,8 @@ type AccountsServer interface {
 	SetOrganization(context.Context, *SetOrganizationRequest) (*OrganizationResponse, error)
 	// Replaces the addresses that calls and ticket numbers lead to. No node fetches them.
 	SetLinks(context.Context, *SetLinksRequest) (*SetLinksResponse, error)
+	// Turns the previews of outside links on or off. While they are on, nodes fetch the public pages that members name.
+	SetLinkPreviews(context.Context, *SetLinkPreviewsRequest) (*SetLinkPreviewsResponse, error)
 	// Sets after how long messages and their files are deleted, in all conversations of each kind. A channel's own
 	// shorter limit still applies. An age that deletes less takes effect at once, and one that deletes more only after
 	// the delay. Another call replaces what is still pending.
@@ -1298,6 +1313,9 @@ func (UnimplementedAccountsServer) SetOrganization(context.Context, *SetOrganiza
 }
 func (UnimplementedAccountsServer) SetLinks(context.Context, *SetLinksRequest) (*SetLinksResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetLinks not implemented")
+}
+func (UnimplementedAccountsServer) SetLinkPreviews(context.Context, *SetLinkPreviewsRequest) (*SetLinkPreviewsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetLinkPreviews not implemented")
 }
 func (UnimplementedAccountsServer) SetRetentionPolicy(context.Context, *SetRetentionPolicyRequest) (*RetentionPolicyResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetRetentionPolicy not implemented")
@@ -2163,6 +2181,24 @@ func _Accounts_SetLinks_Handler(srv interface{}, ctx context.Context, dec func(i
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Accounts_SetLinkPreviews_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetLinkPreviewsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountsServer).SetLinkPreviews(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounts_SetLinkPreviews_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountsServer).SetLinkPreviews(ctx, req.(*SetLinkPreviewsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Accounts_SetRetentionPolicy_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(SetRetentionPolicyRequest)
 	if err := dec(in); err != nil {
@@ -2755,6 +2791,10 @@ var Accounts_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SetLinks",
 			Handler:    _Accounts_SetLinks_Handler,
+		},
+		{
+			MethodName: "SetLinkPreviews",
+			Handler:    _Accounts_SetLinkPreviews_Handler,
 		},
 		{
 			MethodName: "SetRetentionPolicy",

@@ -827,9 +827,11 @@ type ImportedMessage struct {
 	FileIds []string `protobuf:"bytes,8,rep,name=file_ids,json=fileIds,proto3" json:"file_ids,omitempty"`
 	// Also added to a message that exists, once each: one that was taken back here stays so.
 	// For more reactions than a batch takes, repeat the message in the next one.
-	Reactions     []*ImportedReaction `protobuf:"bytes,9,rep,name=reactions,proto3" json:"reactions,omitempty"`
-	IsPinned      bool                `protobuf:"varint,10,opt,name=is_pinned,json=isPinned,proto3" json:"is_pinned,omitempty"`                                                          // also applies to a message that exists, once: one that was unpinned here stays so
-	Metadata      map[string]string   `protobuf:"bytes,11,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // as in SendMessage
+	Reactions []*ImportedReaction `protobuf:"bytes,9,rep,name=reactions,proto3" json:"reactions,omitempty"`
+	IsPinned  bool                `protobuf:"varint,10,opt,name=is_pinned,json=isPinned,proto3" json:"is_pinned,omitempty"`                                                          // also applies to a message that exists, once: one that was unpinned here stays so
+	Metadata  map[string]string   `protobuf:"bytes,11,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // as in SendMessage
+	// As in SendMessage, also while previews are off. One whose URL is not in the text is dropped.
+	LinkPreviews  []*LinkPreview `protobuf:"bytes,12,rep,name=link_previews,json=linkPreviews,proto3" json:"link_previews,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -937,6 +939,13 @@ func (x *ImportedMessage) GetIsPinned() bool {
 func (x *ImportedMessage) GetMetadata() map[string]string {
 	if x != nil {
 		return x.Metadata
+	}
+	return nil
+}
+
+func (x *ImportedMessage) GetLinkPreviews() []*LinkPreview {
+	if x != nil {
+		return x.LinkPreviews
 	}
 	return nil
 }
@@ -1434,7 +1443,7 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\funused_bytes\x18\b \x01(\x04R\vunusedBytes\"E\n" +
 	"\x10ImportedReaction\x12\x1b\n" +
 	"\tauthor_id\x18\x01 \x01(\tR\bauthorId\x12\x14\n" +
-	"\x05emoji\x18\x02 \x01(\tR\x05emoji\"\x8d\x04\n" +
+	"\x05emoji\x18\x02 \x01(\tR\x05emoji\"\xcd\x04\n" +
 	"\x0fImportedMessage\x12\x1d\n" +
 	"\n" +
 	"source_key\x18\x01 \x01(\tR\tsourceKey\x12\x1b\n" +
@@ -1449,7 +1458,8 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\treactions\x18\t \x03(\v2\x1e.raftogram.v1.ImportedReactionR\treactions\x12\x1b\n" +
 	"\tis_pinned\x18\n" +
 	" \x01(\bR\bisPinned\x12G\n" +
-	"\bmetadata\x18\v \x03(\v2+.raftogram.v1.ImportedMessage.MetadataEntryR\bmetadata\x1a;\n" +
+	"\bmetadata\x18\v \x03(\v2+.raftogram.v1.ImportedMessage.MetadataEntryR\bmetadata\x12>\n" +
+	"\rlink_previews\x18\f \x03(\v2\x19.raftogram.v1.LinkPreviewR\flinkPreviews\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"q\n" +
@@ -1541,6 +1551,7 @@ var file_raftogram_v1_import_proto_goTypes = []any{
 	nil,                            // 14: raftogram.v1.ImportChannelRequest.MetadataEntry
 	nil,                            // 15: raftogram.v1.ImportedMessage.MetadataEntry
 	(*Mentioned)(nil),              // 16: raftogram.v1.Mentioned
+	(*LinkPreview)(nil),            // 17: raftogram.v1.LinkPreview
 }
 var file_raftogram_v1_import_proto_depIdxs = []int32{
 	0,  // 0: raftogram.v1.ImportChannelRequest.kind:type_name -> raftogram.v1.ImportChannelRequest.Kind
@@ -1550,23 +1561,24 @@ var file_raftogram_v1_import_proto_depIdxs = []int32{
 	16, // 4: raftogram.v1.ImportedMessage.mentioned:type_name -> raftogram.v1.Mentioned
 	7,  // 5: raftogram.v1.ImportedMessage.reactions:type_name -> raftogram.v1.ImportedReaction
 	15, // 6: raftogram.v1.ImportedMessage.metadata:type_name -> raftogram.v1.ImportedMessage.MetadataEntry
-	8,  // 7: raftogram.v1.ImportMessagesRequest.messages:type_name -> raftogram.v1.ImportedMessage
-	1,  // 8: raftogram.v1.ImportResult.outcome:type_name -> raftogram.v1.ImportResult.Outcome
-	10, // 9: raftogram.v1.ImportMessagesResponse.results:type_name -> raftogram.v1.ImportResult
-	8,  // 10: raftogram.v1.FindImportedRequest.messages:type_name -> raftogram.v1.ImportedMessage
-	2,  // 11: raftogram.v1.Import.ImportUser:input_type -> raftogram.v1.ImportUserRequest
-	4,  // 12: raftogram.v1.Import.ImportChannel:input_type -> raftogram.v1.ImportChannelRequest
-	9,  // 13: raftogram.v1.Import.ImportMessages:input_type -> raftogram.v1.ImportMessagesRequest
-	12, // 14: raftogram.v1.Import.FindImported:input_type -> raftogram.v1.FindImportedRequest
-	3,  // 15: raftogram.v1.Import.ImportUser:output_type -> raftogram.v1.ImportUserResponse
-	5,  // 16: raftogram.v1.Import.ImportChannel:output_type -> raftogram.v1.ImportChannelResponse
-	11, // 17: raftogram.v1.Import.ImportMessages:output_type -> raftogram.v1.ImportMessagesResponse
-	13, // 18: raftogram.v1.Import.FindImported:output_type -> raftogram.v1.FindImportedResponse
-	15, // [15:19] is the sub-list for method output_type
-	11, // [11:15] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	17, // 7: raftogram.v1.ImportedMessage.link_previews:type_name -> raftogram.v1.LinkPreview
+	8,  // 8: raftogram.v1.ImportMessagesRequest.messages:type_name -> raftogram.v1.ImportedMessage
+	1,  // 9: raftogram.v1.ImportResult.outcome:type_name -> raftogram.v1.ImportResult.Outcome
+	10, // 10: raftogram.v1.ImportMessagesResponse.results:type_name -> raftogram.v1.ImportResult
+	8,  // 11: raftogram.v1.FindImportedRequest.messages:type_name -> raftogram.v1.ImportedMessage
+	2,  // 12: raftogram.v1.Import.ImportUser:input_type -> raftogram.v1.ImportUserRequest
+	4,  // 13: raftogram.v1.Import.ImportChannel:input_type -> raftogram.v1.ImportChannelRequest
+	9,  // 14: raftogram.v1.Import.ImportMessages:input_type -> raftogram.v1.ImportMessagesRequest
+	12, // 15: raftogram.v1.Import.FindImported:input_type -> raftogram.v1.FindImportedRequest
+	3,  // 16: raftogram.v1.Import.ImportUser:output_type -> raftogram.v1.ImportUserResponse
+	5,  // 17: raftogram.v1.Import.ImportChannel:output_type -> raftogram.v1.ImportChannelResponse
+	11, // 18: raftogram.v1.Import.ImportMessages:output_type -> raftogram.v1.ImportMessagesResponse
+	13, // 19: raftogram.v1.Import.FindImported:output_type -> raftogram.v1.FindImportedResponse
+	16, // [16:20] is the sub-list for method output_type
+	12, // [12:16] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_import_proto_init() }

@@ -177,7 +177,7 @@ func (x Button_Style) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Button_Style.Descriptor instead.
 func (Button_Style) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{17, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{20, 0}
 }
 
 type ListChannelsRequest_Kind int32
@@ -226,7 +226,7 @@ func (x ListChannelsRequest_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ListChannelsRequest_Kind.Descriptor instead.
 func (ListChannelsRequest_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47, 0}
 }
 
 type ChannelPolicy_Rule int32
@@ -272,7 +272,7 @@ func (x ChannelPolicy_Rule) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ChannelPolicy_Rule.Descriptor instead.
 func (ChannelPolicy_Rule) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{50, 0}
 }
 
 type SetChannelSettingsRequest_Notify int32
@@ -321,7 +321,7 @@ func (x SetChannelSettingsRequest_Notify) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SetChannelSettingsRequest_Notify.Descriptor instead.
 func (SetChannelSettingsRequest_Notify) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{98, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{102, 0}
 }
 
 // Why a message is in the inbox. The first reason that applies counts.
@@ -374,7 +374,7 @@ func (x InboxItem_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use InboxItem_Reason.Descriptor instead.
 func (InboxItem_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{113, 0}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{117, 0}
 }
 
 type CreateChannelRequest struct {
@@ -524,7 +524,9 @@ type SendMessageRequest struct {
 	ErasesEarlier bool `protobuf:"varint,17,opt,name=erases_earlier,json=erasesEarlier,proto3" json:"erases_earlier,omitempty"`
 	// Of a MESSAGE or EDIT: the application's own data, with at most 32 entries and 4 KiB. An EDIT without it keeps the
 	// earlier one.
-	Metadata      map[string]string `protobuf:"bytes,18,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Metadata map[string]string `protobuf:"bytes,18,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Of a MESSAGE or EDIT: at most 3, each for a URL in the text. An EDIT replaces them all.
+	LinkPreviews  []*LinkPreview `protobuf:"bytes,19,rep,name=link_previews,json=linkPreviews,proto3" json:"link_previews,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -685,6 +687,211 @@ func (x *SendMessageRequest) GetMetadata() map[string]string {
 	return nil
 }
 
+func (x *SendMessageRequest) GetLinkPreviews() []*LinkPreview {
+	if x != nil {
+		return x.LinkPreviews
+	}
+	return nil
+}
+
+// The card of a link. Its sender provides it, so show the host of `url` with it.
+type LinkPreview struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Url         string                 `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`                           // as in the message's text
+	Title       string                 `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`                       // at most 300 bytes
+	Description string                 `protobuf:"bytes,3,opt,name=description,proto3" json:"description,omitempty"`           // at most 500 bytes
+	SiteName    string                 `protobuf:"bytes,4,opt,name=site_name,json=siteName,proto3" json:"site_name,omitempty"` // at most 100 bytes
+	Image       []byte                 `protobuf:"bytes,5,opt,name=image,proto3" json:"image,omitempty"`                       // as the image of SetAvatar, of at most 64 KiB; empty: none
+	// Set if without_preview_images, a search or a list of items has left the image out. Absent otherwise.
+	// In an EDIT, it keeps the message's current preview of this `url` as it is, if there is one.
+	//
+	// Types that are valid to be assigned to Omission:
+	//
+	//	*LinkPreview_HasImage
+	Omission      isLinkPreview_Omission `protobuf_oneof:"omission"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LinkPreview) Reset() {
+	*x = LinkPreview{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkPreview) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkPreview) ProtoMessage() {}
+
+func (x *LinkPreview) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkPreview.ProtoReflect.Descriptor instead.
+func (*LinkPreview) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *LinkPreview) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+func (x *LinkPreview) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *LinkPreview) GetDescription() string {
+	if x != nil {
+		return x.Description
+	}
+	return ""
+}
+
+func (x *LinkPreview) GetSiteName() string {
+	if x != nil {
+		return x.SiteName
+	}
+	return ""
+}
+
+func (x *LinkPreview) GetImage() []byte {
+	if x != nil {
+		return x.Image
+	}
+	return nil
+}
+
+func (x *LinkPreview) GetOmission() isLinkPreview_Omission {
+	if x != nil {
+		return x.Omission
+	}
+	return nil
+}
+
+func (x *LinkPreview) GetHasImage() bool {
+	if x != nil {
+		if x, ok := x.Omission.(*LinkPreview_HasImage); ok {
+			return x.HasImage
+		}
+	}
+	return false
+}
+
+type isLinkPreview_Omission interface {
+	isLinkPreview_Omission()
+}
+
+type LinkPreview_HasImage struct {
+	HasImage bool `protobuf:"varint,6,opt,name=has_image,json=hasImage,proto3,oneof"`
+}
+
+func (*LinkPreview_HasImage) isLinkPreview_Omission() {}
+
+type PreviewLinkRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Url           string                 `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"` // http:// or https://, at most 2048 bytes
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewLinkRequest) Reset() {
+	*x = PreviewLinkRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewLinkRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewLinkRequest) ProtoMessage() {}
+
+func (x *PreviewLinkRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewLinkRequest.ProtoReflect.Descriptor instead.
+func (*PreviewLinkRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *PreviewLinkRequest) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+type PreviewLinkResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Preview       *LinkPreview           `protobuf:"bytes,1,opt,name=preview,proto3" json:"preview,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewLinkResponse) Reset() {
+	*x = PreviewLinkResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewLinkResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewLinkResponse) ProtoMessage() {}
+
+func (x *PreviewLinkResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewLinkResponse.ProtoReflect.Descriptor instead.
+func (*PreviewLinkResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *PreviewLinkResponse) GetPreview() *LinkPreview {
+	if x != nil {
+		return x.Preview
+	}
+	return nil
+}
+
 // Whom a message mentions.
 type Mentioned struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -701,7 +908,7 @@ type Mentioned struct {
 
 func (x *Mentioned) Reset() {
 	*x = Mentioned{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[3]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -713,7 +920,7 @@ func (x *Mentioned) String() string {
 func (*Mentioned) ProtoMessage() {}
 
 func (x *Mentioned) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[3]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -726,7 +933,7 @@ func (x *Mentioned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mentioned.ProtoReflect.Descriptor instead.
 func (*Mentioned) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{3}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Mentioned) GetUserIds() []string {
@@ -767,7 +974,7 @@ type SendMessageResponse struct {
 
 func (x *SendMessageResponse) Reset() {
 	*x = SendMessageResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[4]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -779,7 +986,7 @@ func (x *SendMessageResponse) String() string {
 func (*SendMessageResponse) ProtoMessage() {}
 
 func (x *SendMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[4]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -792,7 +999,7 @@ func (x *SendMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendMessageResponse.ProtoReflect.Descriptor instead.
 func (*SendMessageResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{4}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SendMessageResponse) GetSequence() uint64 {
@@ -818,7 +1025,7 @@ type SendMessagesRequest struct {
 
 func (x *SendMessagesRequest) Reset() {
 	*x = SendMessagesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[5]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -830,7 +1037,7 @@ func (x *SendMessagesRequest) String() string {
 func (*SendMessagesRequest) ProtoMessage() {}
 
 func (x *SendMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[5]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -843,7 +1050,7 @@ func (x *SendMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendMessagesRequest.ProtoReflect.Descriptor instead.
 func (*SendMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{5}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SendMessagesRequest) GetMessages() []*SendMessageRequest {
@@ -862,7 +1069,7 @@ type SendMessagesResponse struct {
 
 func (x *SendMessagesResponse) Reset() {
 	*x = SendMessagesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[6]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -874,7 +1081,7 @@ func (x *SendMessagesResponse) String() string {
 func (*SendMessagesResponse) ProtoMessage() {}
 
 func (x *SendMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[6]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -887,7 +1094,7 @@ func (x *SendMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendMessagesResponse.ProtoReflect.Descriptor instead.
 func (*SendMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{6}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SendMessagesResponse) GetResults() []*SendMessageResponse {
@@ -907,7 +1114,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[7]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -919,7 +1126,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[7]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -932,7 +1139,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{7}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PublishRequest) GetFrame() uint64 {
@@ -960,7 +1167,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[8]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -972,7 +1179,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[8]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -985,7 +1192,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{8}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PublishResponse) GetAckedFrame() uint64 {
@@ -1011,14 +1218,15 @@ type ReadHistoryRequest struct {
 	BeforeSequence uint64                 `protobuf:"varint,4,opt,name=before_sequence,json=beforeSequence,proto3" json:"before_sequence,omitempty"`     // the newest messages before it
 	FromTimeUnixMs int64                  `protobuf:"varint,5,opt,name=from_time_unix_ms,json=fromTimeUnixMs,proto3" json:"from_time_unix_ms,omitempty"` // from the first message of this time on
 	// Leaves out thread-only messages and what targets them. A page then scans at most 50,000 messages.
-	SkipThreads   bool `protobuf:"varint,6,opt,name=skip_threads,json=skipThreads,proto3" json:"skip_threads,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	SkipThreads          bool `protobuf:"varint,6,opt,name=skip_threads,json=skipThreads,proto3" json:"skip_threads,omitempty"`
+	WithoutPreviewImages bool `protobuf:"varint,7,opt,name=without_preview_images,json=withoutPreviewImages,proto3" json:"without_preview_images,omitempty"` // link previews have `has_image` in place of their image
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *ReadHistoryRequest) Reset() {
 	*x = ReadHistoryRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[9]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1030,7 +1238,7 @@ func (x *ReadHistoryRequest) String() string {
 func (*ReadHistoryRequest) ProtoMessage() {}
 
 func (x *ReadHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[9]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1043,7 +1251,7 @@ func (x *ReadHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadHistoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{9}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReadHistoryRequest) GetChannelId() string {
@@ -1088,6 +1296,13 @@ func (x *ReadHistoryRequest) GetSkipThreads() bool {
 	return false
 }
 
+func (x *ReadHistoryRequest) GetWithoutPreviewImages() bool {
+	if x != nil {
+		return x.WithoutPreviewImages
+	}
+	return false
+}
+
 type ReadHistoryResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Messages []*StoredMessage       `protobuf:"bytes,1,rep,name=messages,proto3" json:"messages,omitempty"`               // ascending
@@ -1104,7 +1319,7 @@ type ReadHistoryResponse struct {
 
 func (x *ReadHistoryResponse) Reset() {
 	*x = ReadHistoryResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[10]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1116,7 +1331,7 @@ func (x *ReadHistoryResponse) String() string {
 func (*ReadHistoryResponse) ProtoMessage() {}
 
 func (x *ReadHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[10]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1129,7 +1344,7 @@ func (x *ReadHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadHistoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{10}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReadHistoryResponse) GetMessages() []*StoredMessage {
@@ -1186,7 +1401,7 @@ type SubscribeRequest struct {
 
 func (x *SubscribeRequest) Reset() {
 	*x = SubscribeRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[11]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1198,7 +1413,7 @@ func (x *SubscribeRequest) String() string {
 func (*SubscribeRequest) ProtoMessage() {}
 
 func (x *SubscribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[11]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1211,7 +1426,7 @@ func (x *SubscribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeRequest.ProtoReflect.Descriptor instead.
 func (*SubscribeRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{11}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SubscribeRequest) GetChannelId() string {
@@ -1269,7 +1484,7 @@ type SubscribeChunk struct {
 
 func (x *SubscribeChunk) Reset() {
 	*x = SubscribeChunk{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[12]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1281,7 +1496,7 @@ func (x *SubscribeChunk) String() string {
 func (*SubscribeChunk) ProtoMessage() {}
 
 func (x *SubscribeChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[12]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1294,7 +1509,7 @@ func (x *SubscribeChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribeChunk.ProtoReflect.Descriptor instead.
 func (*SubscribeChunk) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{12}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SubscribeChunk) GetMessages() []*StoredMessage {
@@ -1337,7 +1552,7 @@ type PresenceChange struct {
 
 func (x *PresenceChange) Reset() {
 	*x = PresenceChange{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[13]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1349,7 +1564,7 @@ func (x *PresenceChange) String() string {
 func (*PresenceChange) ProtoMessage() {}
 
 func (x *PresenceChange) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[13]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1362,7 +1577,7 @@ func (x *PresenceChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PresenceChange.ProtoReflect.Descriptor instead.
 func (*PresenceChange) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{13}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PresenceChange) GetJoined() []string {
@@ -1398,7 +1613,7 @@ type Signal struct {
 
 func (x *Signal) Reset() {
 	*x = Signal{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[14]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1410,7 +1625,7 @@ func (x *Signal) String() string {
 func (*Signal) ProtoMessage() {}
 
 func (x *Signal) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[14]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1423,7 +1638,7 @@ func (x *Signal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signal.ProtoReflect.Descriptor instead.
 func (*Signal) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{14}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Signal) GetUserId() string {
@@ -1457,7 +1672,7 @@ type ReadMark struct {
 
 func (x *ReadMark) Reset() {
 	*x = ReadMark{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[15]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1469,7 +1684,7 @@ func (x *ReadMark) String() string {
 func (*ReadMark) ProtoMessage() {}
 
 func (x *ReadMark) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[15]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1482,7 +1697,7 @@ func (x *ReadMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMark.ProtoReflect.Descriptor instead.
 func (*ReadMark) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{15}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReadMark) GetUserId() string {
@@ -1587,14 +1802,16 @@ type StoredMessage struct {
 	Revision isStoredMessage_Revision `protobuf_oneof:"revision"`
 	// Of a MESSAGE or EDIT. The latest edit has the current one, even if it was sent without. JSON leaves the field out
 	// if it is empty.
-	Metadata      map[string]string `protobuf:"bytes,24,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Metadata map[string]string `protobuf:"bytes,24,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Of a MESSAGE or EDIT. Those of the latest edit count. JSON leaves the field out if there are none.
+	LinkPreviews  []*LinkPreview `protobuf:"bytes,25,rep,name=link_previews,json=linkPreviews,proto3" json:"link_previews,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StoredMessage) Reset() {
 	*x = StoredMessage{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[16]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1823,7 @@ func (x *StoredMessage) String() string {
 func (*StoredMessage) ProtoMessage() {}
 
 func (x *StoredMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[16]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1836,7 @@ func (x *StoredMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredMessage.ProtoReflect.Descriptor instead.
 func (*StoredMessage) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{16}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *StoredMessage) GetSequence() uint64 {
@@ -1900,6 +2117,13 @@ func (x *StoredMessage) GetMetadata() map[string]string {
 	return nil
 }
 
+func (x *StoredMessage) GetLinkPreviews() []*LinkPreview {
+	if x != nil {
+		return x.LinkPreviews
+	}
+	return nil
+}
+
 type isStoredMessage_Source interface {
 	isStoredMessage_Source()
 }
@@ -2038,7 +2262,7 @@ type Button struct {
 
 func (x *Button) Reset() {
 	*x = Button{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2050,7 +2274,7 @@ func (x *Button) String() string {
 func (*Button) ProtoMessage() {}
 
 func (x *Button) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[17]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2063,7 +2287,7 @@ func (x *Button) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Button.ProtoReflect.Descriptor instead.
 func (*Button) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{17}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Button) GetActionId() string {
@@ -2127,7 +2351,7 @@ type Interaction struct {
 
 func (x *Interaction) Reset() {
 	*x = Interaction{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2139,7 +2363,7 @@ func (x *Interaction) String() string {
 func (*Interaction) ProtoMessage() {}
 
 func (x *Interaction) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[18]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2152,7 +2376,7 @@ func (x *Interaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Interaction.ProtoReflect.Descriptor instead.
 func (*Interaction) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{18}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Interaction) GetCommand() string {
@@ -2287,7 +2511,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2299,7 +2523,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[19]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2312,7 +2536,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{19}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Command) GetName() string {
@@ -2354,7 +2578,7 @@ type SetCommandsRequest struct {
 
 func (x *SetCommandsRequest) Reset() {
 	*x = SetCommandsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2366,7 +2590,7 @@ func (x *SetCommandsRequest) String() string {
 func (*SetCommandsRequest) ProtoMessage() {}
 
 func (x *SetCommandsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[20]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2379,7 +2603,7 @@ func (x *SetCommandsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCommandsRequest.ProtoReflect.Descriptor instead.
 func (*SetCommandsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{20}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SetCommandsRequest) GetBotId() string {
@@ -2411,7 +2635,7 @@ type SetCommandsResponse struct {
 
 func (x *SetCommandsResponse) Reset() {
 	*x = SetCommandsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2423,7 +2647,7 @@ func (x *SetCommandsResponse) String() string {
 func (*SetCommandsResponse) ProtoMessage() {}
 
 func (x *SetCommandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[21]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2436,7 +2660,7 @@ func (x *SetCommandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetCommandsResponse.ProtoReflect.Descriptor instead.
 func (*SetCommandsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{21}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{24}
 }
 
 type ListCommandsRequest struct {
@@ -2448,7 +2672,7 @@ type ListCommandsRequest struct {
 
 func (x *ListCommandsRequest) Reset() {
 	*x = ListCommandsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2460,7 +2684,7 @@ func (x *ListCommandsRequest) String() string {
 func (*ListCommandsRequest) ProtoMessage() {}
 
 func (x *ListCommandsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[22]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2473,7 +2697,7 @@ func (x *ListCommandsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommandsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommandsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{22}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListCommandsRequest) GetWithApps() bool {
@@ -2492,7 +2716,7 @@ type AppList struct {
 
 func (x *AppList) Reset() {
 	*x = AppList{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2504,7 +2728,7 @@ func (x *AppList) String() string {
 func (*AppList) ProtoMessage() {}
 
 func (x *AppList) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[23]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2517,7 +2741,7 @@ func (x *AppList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppList.ProtoReflect.Descriptor instead.
 func (*AppList) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{23}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AppList) GetBotIds() []string {
@@ -2540,7 +2764,7 @@ type ListCommandsResponse struct {
 
 func (x *ListCommandsResponse) Reset() {
 	*x = ListCommandsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2552,7 +2776,7 @@ func (x *ListCommandsResponse) String() string {
 func (*ListCommandsResponse) ProtoMessage() {}
 
 func (x *ListCommandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[24]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2565,7 +2789,7 @@ func (x *ListCommandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommandsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommandsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{24}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListCommandsResponse) GetCommands() []*Command {
@@ -2614,7 +2838,7 @@ type RunCommandRequest struct {
 
 func (x *RunCommandRequest) Reset() {
 	*x = RunCommandRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2626,7 +2850,7 @@ func (x *RunCommandRequest) String() string {
 func (*RunCommandRequest) ProtoMessage() {}
 
 func (x *RunCommandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[25]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2639,7 +2863,7 @@ func (x *RunCommandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunCommandRequest.ProtoReflect.Descriptor instead.
 func (*RunCommandRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{25}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RunCommandRequest) GetChannelId() string {
@@ -2689,7 +2913,7 @@ type PressButtonRequest struct {
 
 func (x *PressButtonRequest) Reset() {
 	*x = PressButtonRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2701,7 +2925,7 @@ func (x *PressButtonRequest) String() string {
 func (*PressButtonRequest) ProtoMessage() {}
 
 func (x *PressButtonRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[26]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2714,7 +2938,7 @@ func (x *PressButtonRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PressButtonRequest.ProtoReflect.Descriptor instead.
 func (*PressButtonRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{26}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PressButtonRequest) GetChannelId() string {
@@ -2756,7 +2980,7 @@ type InteractionResponse struct {
 
 func (x *InteractionResponse) Reset() {
 	*x = InteractionResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2768,7 +2992,7 @@ func (x *InteractionResponse) String() string {
 func (*InteractionResponse) ProtoMessage() {}
 
 func (x *InteractionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[27]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2781,7 +3005,7 @@ func (x *InteractionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InteractionResponse.ProtoReflect.Descriptor instead.
 func (*InteractionResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{27}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *InteractionResponse) GetChannelId() string {
@@ -2809,7 +3033,7 @@ type GetInteractionRequest struct {
 
 func (x *GetInteractionRequest) Reset() {
 	*x = GetInteractionRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2821,7 +3045,7 @@ func (x *GetInteractionRequest) String() string {
 func (*GetInteractionRequest) ProtoMessage() {}
 
 func (x *GetInteractionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[28]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2834,7 +3058,7 @@ func (x *GetInteractionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetInteractionRequest.ProtoReflect.Descriptor instead.
 func (*GetInteractionRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{28}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetInteractionRequest) GetChannelId() string {
@@ -2860,7 +3084,7 @@ type GetInteractionResponse struct {
 
 func (x *GetInteractionResponse) Reset() {
 	*x = GetInteractionResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2872,7 +3096,7 @@ func (x *GetInteractionResponse) String() string {
 func (*GetInteractionResponse) ProtoMessage() {}
 
 func (x *GetInteractionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[29]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2885,7 +3109,7 @@ func (x *GetInteractionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetInteractionResponse.ProtoReflect.Descriptor instead.
 func (*GetInteractionResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{29}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetInteractionResponse) GetIsAcknowledged() bool {
@@ -2896,19 +3120,25 @@ func (x *GetInteractionResponse) GetIsAcknowledged() bool {
 }
 
 type File struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	FileId        string                 `protobuf:"bytes,1,opt,name=file_id,json=fileId,proto3" json:"file_id,omitempty"` // 32 hex digits
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	ContentType   string                 `protobuf:"bytes,3,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
-	Size          uint64                 `protobuf:"varint,4,opt,name=size,proto3" json:"size,omitempty"`    // in bytes
-	Sha256        string                 `protobuf:"bytes,5,opt,name=sha256,proto3" json:"sha256,omitempty"` // hex
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	FileId      string                 `protobuf:"bytes,1,opt,name=file_id,json=fileId,proto3" json:"file_id,omitempty"` // 32 hex digits
+	Name        string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	ContentType string                 `protobuf:"bytes,3,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
+	Size        uint64                 `protobuf:"varint,4,opt,name=size,proto3" json:"size,omitempty"`    // in bytes
+	Sha256      string                 `protobuf:"bytes,5,opt,name=sha256,proto3" json:"sha256,omitempty"` // hex
+	// Of a recording, as its uploader gave it. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Recording:
+	//
+	//	*File_DurationMs
+	Recording     isFile_Recording `protobuf_oneof:"recording"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *File) Reset() {
 	*x = File{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2920,7 +3150,7 @@ func (x *File) String() string {
 func (*File) ProtoMessage() {}
 
 func (x *File) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[30]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2933,7 +3163,7 @@ func (x *File) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use File.ProtoReflect.Descriptor instead.
 func (*File) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{30}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *File) GetFileId() string {
@@ -2971,6 +3201,32 @@ func (x *File) GetSha256() string {
 	return ""
 }
 
+func (x *File) GetRecording() isFile_Recording {
+	if x != nil {
+		return x.Recording
+	}
+	return nil
+}
+
+func (x *File) GetDurationMs() uint32 {
+	if x != nil {
+		if x, ok := x.Recording.(*File_DurationMs); ok {
+			return x.DurationMs
+		}
+	}
+	return 0
+}
+
+type isFile_Recording interface {
+	isFile_Recording()
+}
+
+type File_DurationMs struct {
+	DurationMs uint32 `protobuf:"varint,6,opt,name=duration_ms,json=durationMs,proto3,oneof"`
+}
+
+func (*File_DurationMs) isFile_Recording() {}
+
 // The first request describes the file. Every request may have data, and the end of the stream ends the file.
 type UploadFileRequest struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -2981,14 +3237,15 @@ type UploadFileRequest struct {
 	Size        uint64                 `protobuf:"varint,5,opt,name=size,proto3" json:"size,omitempty"` // of the whole file, if it is known: limits are then checked at once
 	// For Import.ImportMessages, to a channel that ImportChannel has returned, also a private or archived one. Needs
 	// `users`. No share or daily allowance limits it; files.quota and files.max_bytes do.
-	IsImport      bool `protobuf:"varint,6,opt,name=is_import,json=isImport,proto3" json:"is_import,omitempty"`
+	IsImport      bool   `protobuf:"varint,6,opt,name=is_import,json=isImport,proto3" json:"is_import,omitempty"`
+	DurationMs    uint32 `protobuf:"varint,7,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"` // of a voice message; 0: not a recording
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UploadFileRequest) Reset() {
 	*x = UploadFileRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3000,7 +3257,7 @@ func (x *UploadFileRequest) String() string {
 func (*UploadFileRequest) ProtoMessage() {}
 
 func (x *UploadFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[31]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3013,7 +3270,7 @@ func (x *UploadFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadFileRequest.ProtoReflect.Descriptor instead.
 func (*UploadFileRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{31}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *UploadFileRequest) GetChannelId() string {
@@ -3058,6 +3315,13 @@ func (x *UploadFileRequest) GetIsImport() bool {
 	return false
 }
 
+func (x *UploadFileRequest) GetDurationMs() uint32 {
+	if x != nil {
+		return x.DurationMs
+	}
+	return 0
+}
+
 type DiscardUploadRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
@@ -3068,7 +3332,7 @@ type DiscardUploadRequest struct {
 
 func (x *DiscardUploadRequest) Reset() {
 	*x = DiscardUploadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3080,7 +3344,7 @@ func (x *DiscardUploadRequest) String() string {
 func (*DiscardUploadRequest) ProtoMessage() {}
 
 func (x *DiscardUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[32]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3093,7 +3357,7 @@ func (x *DiscardUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardUploadRequest.ProtoReflect.Descriptor instead.
 func (*DiscardUploadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{32}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DiscardUploadRequest) GetChannelId() string {
@@ -3118,7 +3382,7 @@ type DiscardUploadResponse struct {
 
 func (x *DiscardUploadResponse) Reset() {
 	*x = DiscardUploadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3130,7 +3394,7 @@ func (x *DiscardUploadResponse) String() string {
 func (*DiscardUploadResponse) ProtoMessage() {}
 
 func (x *DiscardUploadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[33]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3143,7 +3407,7 @@ func (x *DiscardUploadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardUploadResponse.ProtoReflect.Descriptor instead.
 func (*DiscardUploadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{33}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{36}
 }
 
 type ListFileUsageRequest struct {
@@ -3155,7 +3419,7 @@ type ListFileUsageRequest struct {
 
 func (x *ListFileUsageRequest) Reset() {
 	*x = ListFileUsageRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3167,7 +3431,7 @@ func (x *ListFileUsageRequest) String() string {
 func (*ListFileUsageRequest) ProtoMessage() {}
 
 func (x *ListFileUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[34]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3180,7 +3444,7 @@ func (x *ListFileUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFileUsageRequest.ProtoReflect.Descriptor instead.
 func (*ListFileUsageRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{34}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListFileUsageRequest) GetLimit() uint32 {
@@ -3201,7 +3465,7 @@ type FileUsage struct {
 
 func (x *FileUsage) Reset() {
 	*x = FileUsage{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3213,7 +3477,7 @@ func (x *FileUsage) String() string {
 func (*FileUsage) ProtoMessage() {}
 
 func (x *FileUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[35]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3226,7 +3490,7 @@ func (x *FileUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileUsage.ProtoReflect.Descriptor instead.
 func (*FileUsage) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{35}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *FileUsage) GetUserId() string {
@@ -3260,7 +3524,7 @@ type ListFileUsageResponse struct {
 
 func (x *ListFileUsageResponse) Reset() {
 	*x = ListFileUsageResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3272,7 +3536,7 @@ func (x *ListFileUsageResponse) String() string {
 func (*ListFileUsageResponse) ProtoMessage() {}
 
 func (x *ListFileUsageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[36]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3285,7 +3549,7 @@ func (x *ListFileUsageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFileUsageResponse.ProtoReflect.Descriptor instead.
 func (*ListFileUsageResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{36}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListFileUsageResponse) GetUsers() []*FileUsage {
@@ -3312,7 +3576,7 @@ type DeleteUserFilesRequest struct {
 
 func (x *DeleteUserFilesRequest) Reset() {
 	*x = DeleteUserFilesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3324,7 +3588,7 @@ func (x *DeleteUserFilesRequest) String() string {
 func (*DeleteUserFilesRequest) ProtoMessage() {}
 
 func (x *DeleteUserFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[37]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3337,7 +3601,7 @@ func (x *DeleteUserFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteUserFilesRequest.ProtoReflect.Descriptor instead.
 func (*DeleteUserFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{37}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *DeleteUserFilesRequest) GetUserId() string {
@@ -3365,7 +3629,7 @@ type DeleteUserFilesResponse struct {
 
 func (x *DeleteUserFilesResponse) Reset() {
 	*x = DeleteUserFilesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3377,7 +3641,7 @@ func (x *DeleteUserFilesResponse) String() string {
 func (*DeleteUserFilesResponse) ProtoMessage() {}
 
 func (x *DeleteUserFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[38]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3390,7 +3654,7 @@ func (x *DeleteUserFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteUserFilesResponse.ProtoReflect.Descriptor instead.
 func (*DeleteUserFilesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{38}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *DeleteUserFilesResponse) GetFileCount() uint64 {
@@ -3425,7 +3689,7 @@ type DownloadFileRequest struct {
 
 func (x *DownloadFileRequest) Reset() {
 	*x = DownloadFileRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3437,7 +3701,7 @@ func (x *DownloadFileRequest) String() string {
 func (*DownloadFileRequest) ProtoMessage() {}
 
 func (x *DownloadFileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[39]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3450,7 +3714,7 @@ func (x *DownloadFileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadFileRequest.ProtoReflect.Descriptor instead.
 func (*DownloadFileRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{39}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *DownloadFileRequest) GetFileId() string {
@@ -3484,7 +3748,7 @@ type DownloadFileResponse struct {
 
 func (x *DownloadFileResponse) Reset() {
 	*x = DownloadFileResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3496,7 +3760,7 @@ func (x *DownloadFileResponse) String() string {
 func (*DownloadFileResponse) ProtoMessage() {}
 
 func (x *DownloadFileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[40]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3509,7 +3773,7 @@ func (x *DownloadFileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DownloadFileResponse.ProtoReflect.Descriptor instead.
 func (*DownloadFileResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{40}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DownloadFileResponse) GetFile() *File {
@@ -3528,8 +3792,8 @@ func (x *DownloadFileResponse) GetData() []byte {
 
 type SearchMessagesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Whole words, "a phrase" and `prefix*`, all of which must occur. At most 1 KiB. With author_id, has_file,
-	// has_link or file_type it may be empty.
+	// Whole words, "a phrase" and `prefix*`, all of which must occur; `a OR b` means either. At most 1 KiB. With author_id,
+	// has_file, has_link, file_type, in_thread or with_user_id it may be empty.
 	Query        string `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`
 	ChannelId    string `protobuf:"bytes,2,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`             // empty: all channels
 	AuthorId     string `protobuf:"bytes,3,opt,name=author_id,json=authorId,proto3" json:"author_id,omitempty"`                // only this author's messages; empty: everybody's
@@ -3543,13 +3807,16 @@ type SearchMessagesRequest struct {
 	HasLink      bool   `protobuf:"varint,11,opt,name=has_link,json=hasLink,proto3" json:"has_link,omitempty"`                 // only messages whose text has an http or https URL, or an address that begins with www
 	// Only messages with such a file: an extension such as `pdf`, or `image`, `video` or `audio`. At most 32 bytes.
 	FileType      string `protobuf:"bytes,12,opt,name=file_type,json=fileType,proto3" json:"file_type,omitempty"`
+	InThread      bool   `protobuf:"varint,13,opt,name=in_thread,json=inThread,proto3" json:"in_thread,omitempty"`        // only replies in threads, and the messages that have such replies
+	WithUserId    string `protobuf:"bytes,14,opt,name=with_user_id,json=withUserId,proto3" json:"with_user_id,omitempty"` // only the caller's direct channels, and the threads, in which this person takes part
+	WithCount     bool   `protobuf:"varint,15,opt,name=with_count,json=withCount,proto3" json:"with_count,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SearchMessagesRequest) Reset() {
 	*x = SearchMessagesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3561,7 +3828,7 @@ func (x *SearchMessagesRequest) String() string {
 func (*SearchMessagesRequest) ProtoMessage() {}
 
 func (x *SearchMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[41]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3574,7 +3841,7 @@ func (x *SearchMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMessagesRequest.ProtoReflect.Descriptor instead.
 func (*SearchMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{41}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SearchMessagesRequest) GetQuery() string {
@@ -3661,6 +3928,27 @@ func (x *SearchMessagesRequest) GetFileType() string {
 	return ""
 }
 
+func (x *SearchMessagesRequest) GetInThread() bool {
+	if x != nil {
+		return x.InThread
+	}
+	return false
+}
+
+func (x *SearchMessagesRequest) GetWithUserId() string {
+	if x != nil {
+		return x.WithUserId
+	}
+	return ""
+}
+
+func (x *SearchMessagesRequest) GetWithCount() bool {
+	if x != nil {
+		return x.WithCount
+	}
+	return false
+}
+
 type SearchHit struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	ChannelId string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
@@ -3678,7 +3966,7 @@ type SearchHit struct {
 
 func (x *SearchHit) Reset() {
 	*x = SearchHit{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3690,7 +3978,7 @@ func (x *SearchHit) String() string {
 func (*SearchHit) ProtoMessage() {}
 
 func (x *SearchHit) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[42]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3703,7 +3991,7 @@ func (x *SearchHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchHit.ProtoReflect.Descriptor instead.
 func (*SearchHit) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{42}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SearchHit) GetChannelId() string {
@@ -3770,14 +4058,21 @@ type SearchMessagesResponse struct {
 	// Types that are valid to be assigned to Filter:
 	//
 	//	*SearchMessagesResponse_IsFiltered
-	Filter        isSearchMessagesResponse_Filter `protobuf_oneof:"filter"`
+	Filter isSearchMessagesResponse_Filter `protobuf_oneof:"filter"`
+	// With with_count: the number of hits from this page on, counted up to 501; with is_partial it may be too low. Absent
+	// otherwise.
+	//
+	// Types that are valid to be assigned to Total:
+	//
+	//	*SearchMessagesResponse_Count
+	Total         isSearchMessagesResponse_Total `protobuf_oneof:"total"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SearchMessagesResponse) Reset() {
 	*x = SearchMessagesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3789,7 +4084,7 @@ func (x *SearchMessagesResponse) String() string {
 func (*SearchMessagesResponse) ProtoMessage() {}
 
 func (x *SearchMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[43]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3802,7 +4097,7 @@ func (x *SearchMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchMessagesResponse.ProtoReflect.Descriptor instead.
 func (*SearchMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{43}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SearchMessagesResponse) GetHits() []*SearchHit {
@@ -3858,6 +4153,22 @@ func (x *SearchMessagesResponse) GetIsFiltered() bool {
 	return false
 }
 
+func (x *SearchMessagesResponse) GetTotal() isSearchMessagesResponse_Total {
+	if x != nil {
+		return x.Total
+	}
+	return nil
+}
+
+func (x *SearchMessagesResponse) GetCount() uint32 {
+	if x != nil {
+		if x, ok := x.Total.(*SearchMessagesResponse_Count); ok {
+			return x.Count
+		}
+	}
+	return 0
+}
+
 type isSearchMessagesResponse_Forms interface {
 	isSearchMessagesResponse_Forms()
 }
@@ -3877,6 +4188,16 @@ type SearchMessagesResponse_IsFiltered struct {
 }
 
 func (*SearchMessagesResponse_IsFiltered) isSearchMessagesResponse_Filter() {}
+
+type isSearchMessagesResponse_Total interface {
+	isSearchMessagesResponse_Total()
+}
+
+type SearchMessagesResponse_Count struct {
+	Count uint32 `protobuf:"varint,6,opt,name=count,proto3,oneof"`
+}
+
+func (*SearchMessagesResponse_Count) isSearchMessagesResponse_Total() {}
 
 type ListChannelsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -3899,7 +4220,7 @@ type ListChannelsRequest struct {
 
 func (x *ListChannelsRequest) Reset() {
 	*x = ListChannelsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3911,7 +4232,7 @@ func (x *ListChannelsRequest) String() string {
 func (*ListChannelsRequest) ProtoMessage() {}
 
 func (x *ListChannelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[44]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3924,7 +4245,7 @@ func (x *ListChannelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelsRequest.ProtoReflect.Descriptor instead.
 func (*ListChannelsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{44}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListChannelsRequest) GetAfterChannelId() string {
@@ -4007,7 +4328,7 @@ type ListChannelsResponse struct {
 
 func (x *ListChannelsResponse) Reset() {
 	*x = ListChannelsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4019,7 +4340,7 @@ func (x *ListChannelsResponse) String() string {
 func (*ListChannelsResponse) ProtoMessage() {}
 
 func (x *ListChannelsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[45]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4032,7 +4353,7 @@ func (x *ListChannelsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelsResponse.ProtoReflect.Descriptor instead.
 func (*ListChannelsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{45}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListChannelsResponse) GetChannels() []*Channel {
@@ -4126,7 +4447,7 @@ type Channel struct {
 
 func (x *Channel) Reset() {
 	*x = Channel{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4138,7 +4459,7 @@ func (x *Channel) String() string {
 func (*Channel) ProtoMessage() {}
 
 func (x *Channel) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[46]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4151,7 +4472,7 @@ func (x *Channel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Channel.ProtoReflect.Descriptor instead.
 func (*Channel) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{46}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Channel) GetChannelId() string {
@@ -4495,7 +4816,7 @@ type ChannelPolicy struct {
 
 func (x *ChannelPolicy) Reset() {
 	*x = ChannelPolicy{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4507,7 +4828,7 @@ func (x *ChannelPolicy) String() string {
 func (*ChannelPolicy) ProtoMessage() {}
 
 func (x *ChannelPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[47]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4520,7 +4841,7 @@ func (x *ChannelPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelPolicy.ProtoReflect.Descriptor instead.
 func (*ChannelPolicy) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{47}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ChannelPolicy) GetPosting() ChannelPolicy_Rule {
@@ -4568,7 +4889,7 @@ type SetChannelPolicyRequest struct {
 
 func (x *SetChannelPolicyRequest) Reset() {
 	*x = SetChannelPolicyRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4580,7 +4901,7 @@ func (x *SetChannelPolicyRequest) String() string {
 func (*SetChannelPolicyRequest) ProtoMessage() {}
 
 func (x *SetChannelPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[48]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4593,7 +4914,7 @@ func (x *SetChannelPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelPolicyRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{48}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetChannelPolicyRequest) GetChannelId() string {
@@ -4621,7 +4942,7 @@ type MakeChannelPrivateRequest struct {
 
 func (x *MakeChannelPrivateRequest) Reset() {
 	*x = MakeChannelPrivateRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4633,7 +4954,7 @@ func (x *MakeChannelPrivateRequest) String() string {
 func (*MakeChannelPrivateRequest) ProtoMessage() {}
 
 func (x *MakeChannelPrivateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[49]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4646,7 +4967,7 @@ func (x *MakeChannelPrivateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MakeChannelPrivateRequest.ProtoReflect.Descriptor instead.
 func (*MakeChannelPrivateRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{49}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *MakeChannelPrivateRequest) GetChannelId() string {
@@ -4672,7 +4993,7 @@ type TrashChannelRequest struct {
 
 func (x *TrashChannelRequest) Reset() {
 	*x = TrashChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4684,7 +5005,7 @@ func (x *TrashChannelRequest) String() string {
 func (*TrashChannelRequest) ProtoMessage() {}
 
 func (x *TrashChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[50]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4697,7 +5018,7 @@ func (x *TrashChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashChannelRequest.ProtoReflect.Descriptor instead.
 func (*TrashChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{50}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TrashChannelRequest) GetChannelId() string {
@@ -4715,7 +5036,7 @@ type TrashChannelResponse struct {
 
 func (x *TrashChannelResponse) Reset() {
 	*x = TrashChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4727,7 +5048,7 @@ func (x *TrashChannelResponse) String() string {
 func (*TrashChannelResponse) ProtoMessage() {}
 
 func (x *TrashChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[51]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4740,7 +5061,7 @@ func (x *TrashChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashChannelResponse.ProtoReflect.Descriptor instead.
 func (*TrashChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{51}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{54}
 }
 
 type RestoreChannelRequest struct {
@@ -4752,7 +5073,7 @@ type RestoreChannelRequest struct {
 
 func (x *RestoreChannelRequest) Reset() {
 	*x = RestoreChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4764,7 +5085,7 @@ func (x *RestoreChannelRequest) String() string {
 func (*RestoreChannelRequest) ProtoMessage() {}
 
 func (x *RestoreChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[52]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4777,7 +5098,7 @@ func (x *RestoreChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreChannelRequest.ProtoReflect.Descriptor instead.
 func (*RestoreChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{52}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RestoreChannelRequest) GetChannelId() string {
@@ -4797,7 +5118,7 @@ type ListTrashRequest struct {
 
 func (x *ListTrashRequest) Reset() {
 	*x = ListTrashRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4809,7 +5130,7 @@ func (x *ListTrashRequest) String() string {
 func (*ListTrashRequest) ProtoMessage() {}
 
 func (x *ListTrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[53]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4822,7 +5143,7 @@ func (x *ListTrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTrashRequest.ProtoReflect.Descriptor instead.
 func (*ListTrashRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{53}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListTrashRequest) GetAfterChannelId() string {
@@ -4850,7 +5171,7 @@ type TrashedChannel struct {
 
 func (x *TrashedChannel) Reset() {
 	*x = TrashedChannel{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4862,7 +5183,7 @@ func (x *TrashedChannel) String() string {
 func (*TrashedChannel) ProtoMessage() {}
 
 func (x *TrashedChannel) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[54]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4875,7 +5196,7 @@ func (x *TrashedChannel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashedChannel.ProtoReflect.Descriptor instead.
 func (*TrashedChannel) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{54}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *TrashedChannel) GetChannel() *Channel {
@@ -4909,7 +5230,7 @@ type ListTrashResponse struct {
 
 func (x *ListTrashResponse) Reset() {
 	*x = ListTrashResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4921,7 +5242,7 @@ func (x *ListTrashResponse) String() string {
 func (*ListTrashResponse) ProtoMessage() {}
 
 func (x *ListTrashResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[55]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4934,7 +5255,7 @@ func (x *ListTrashResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTrashResponse.ProtoReflect.Descriptor instead.
 func (*ListTrashResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{55}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ListTrashResponse) GetChannels() []*TrashedChannel {
@@ -4960,7 +5281,7 @@ type ChannelResponse struct {
 
 func (x *ChannelResponse) Reset() {
 	*x = ChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4972,7 +5293,7 @@ func (x *ChannelResponse) String() string {
 func (*ChannelResponse) ProtoMessage() {}
 
 func (x *ChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[56]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4985,7 +5306,7 @@ func (x *ChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelResponse.ProtoReflect.Descriptor instead.
 func (*ChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{56}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ChannelResponse) GetChannel() *Channel {
@@ -5013,7 +5334,7 @@ type CreatePrivateChannelRequest struct {
 
 func (x *CreatePrivateChannelRequest) Reset() {
 	*x = CreatePrivateChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5025,7 +5346,7 @@ func (x *CreatePrivateChannelRequest) String() string {
 func (*CreatePrivateChannelRequest) ProtoMessage() {}
 
 func (x *CreatePrivateChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[57]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5038,7 +5359,7 @@ func (x *CreatePrivateChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePrivateChannelRequest.ProtoReflect.Descriptor instead.
 func (*CreatePrivateChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{57}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CreatePrivateChannelRequest) GetName() string {
@@ -5106,7 +5427,7 @@ type OpenDirectRequest struct {
 
 func (x *OpenDirectRequest) Reset() {
 	*x = OpenDirectRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5118,7 +5439,7 @@ func (x *OpenDirectRequest) String() string {
 func (*OpenDirectRequest) ProtoMessage() {}
 
 func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[58]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5131,7 +5452,7 @@ func (x *OpenDirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectRequest.ProtoReflect.Descriptor instead.
 func (*OpenDirectRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{58}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *OpenDirectRequest) GetUserIds() []string {
@@ -5151,7 +5472,7 @@ type OpenDirectResponse struct {
 
 func (x *OpenDirectResponse) Reset() {
 	*x = OpenDirectResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5163,7 +5484,7 @@ func (x *OpenDirectResponse) String() string {
 func (*OpenDirectResponse) ProtoMessage() {}
 
 func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[59]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5176,7 +5497,7 @@ func (x *OpenDirectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDirectResponse.ProtoReflect.Descriptor instead.
 func (*OpenDirectResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{59}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *OpenDirectResponse) GetChannel() *Channel {
@@ -5203,7 +5524,7 @@ type AddChannelMembersRequest struct {
 
 func (x *AddChannelMembersRequest) Reset() {
 	*x = AddChannelMembersRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5215,7 +5536,7 @@ func (x *AddChannelMembersRequest) String() string {
 func (*AddChannelMembersRequest) ProtoMessage() {}
 
 func (x *AddChannelMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[60]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5228,7 +5549,7 @@ func (x *AddChannelMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddChannelMembersRequest.ProtoReflect.Descriptor instead.
 func (*AddChannelMembersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{60}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *AddChannelMembersRequest) GetChannelId() string {
@@ -5255,7 +5576,7 @@ type RemoveChannelMemberRequest struct {
 
 func (x *RemoveChannelMemberRequest) Reset() {
 	*x = RemoveChannelMemberRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5267,7 +5588,7 @@ func (x *RemoveChannelMemberRequest) String() string {
 func (*RemoveChannelMemberRequest) ProtoMessage() {}
 
 func (x *RemoveChannelMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[61]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5280,7 +5601,7 @@ func (x *RemoveChannelMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveChannelMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveChannelMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{61}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RemoveChannelMemberRequest) GetChannelId() string {
@@ -5305,7 +5626,7 @@ type RemoveChannelMemberResponse struct {
 
 func (x *RemoveChannelMemberResponse) Reset() {
 	*x = RemoveChannelMemberResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5317,7 +5638,7 @@ func (x *RemoveChannelMemberResponse) String() string {
 func (*RemoveChannelMemberResponse) ProtoMessage() {}
 
 func (x *RemoveChannelMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[62]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5330,7 +5651,7 @@ func (x *RemoveChannelMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveChannelMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveChannelMemberResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{62}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{65}
 }
 
 type ListChannelMembersRequest struct {
@@ -5344,7 +5665,7 @@ type ListChannelMembersRequest struct {
 
 func (x *ListChannelMembersRequest) Reset() {
 	*x = ListChannelMembersRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5356,7 +5677,7 @@ func (x *ListChannelMembersRequest) String() string {
 func (*ListChannelMembersRequest) ProtoMessage() {}
 
 func (x *ListChannelMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[63]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5369,7 +5690,7 @@ func (x *ListChannelMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelMembersRequest.ProtoReflect.Descriptor instead.
 func (*ListChannelMembersRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{63}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ListChannelMembersRequest) GetChannelId() string {
@@ -5410,7 +5731,7 @@ type ChannelMember struct {
 
 func (x *ChannelMember) Reset() {
 	*x = ChannelMember{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5422,7 +5743,7 @@ func (x *ChannelMember) String() string {
 func (*ChannelMember) ProtoMessage() {}
 
 func (x *ChannelMember) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[64]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5435,7 +5756,7 @@ func (x *ChannelMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelMember.ProtoReflect.Descriptor instead.
 func (*ChannelMember) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{64}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ChannelMember) GetUserId() string {
@@ -5495,7 +5816,7 @@ type ListChannelMembersResponse struct {
 
 func (x *ListChannelMembersResponse) Reset() {
 	*x = ListChannelMembersResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5507,7 +5828,7 @@ func (x *ListChannelMembersResponse) String() string {
 func (*ListChannelMembersResponse) ProtoMessage() {}
 
 func (x *ListChannelMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[65]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5520,7 +5841,7 @@ func (x *ListChannelMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChannelMembersResponse.ProtoReflect.Descriptor instead.
 func (*ListChannelMembersResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{65}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ListChannelMembersResponse) GetMembers() []*ChannelMember {
@@ -5547,7 +5868,7 @@ type SetChannelOwnerRequest struct {
 
 func (x *SetChannelOwnerRequest) Reset() {
 	*x = SetChannelOwnerRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5559,7 +5880,7 @@ func (x *SetChannelOwnerRequest) String() string {
 func (*SetChannelOwnerRequest) ProtoMessage() {}
 
 func (x *SetChannelOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[66]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5572,7 +5893,7 @@ func (x *SetChannelOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelOwnerRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{66}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SetChannelOwnerRequest) GetChannelId() string {
@@ -5599,7 +5920,7 @@ type SetTopicRequest struct {
 
 func (x *SetTopicRequest) Reset() {
 	*x = SetTopicRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5611,7 +5932,7 @@ func (x *SetTopicRequest) String() string {
 func (*SetTopicRequest) ProtoMessage() {}
 
 func (x *SetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[67]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5624,7 +5945,7 @@ func (x *SetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTopicRequest.ProtoReflect.Descriptor instead.
 func (*SetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{67}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SetTopicRequest) GetChannelId() string {
@@ -5651,7 +5972,7 @@ type SetChannelMetadataRequest struct {
 
 func (x *SetChannelMetadataRequest) Reset() {
 	*x = SetChannelMetadataRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5663,7 +5984,7 @@ func (x *SetChannelMetadataRequest) String() string {
 func (*SetChannelMetadataRequest) ProtoMessage() {}
 
 func (x *SetChannelMetadataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[68]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5676,7 +5997,7 @@ func (x *SetChannelMetadataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelMetadataRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelMetadataRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{68}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SetChannelMetadataRequest) GetChannelId() string {
@@ -5707,7 +6028,7 @@ type ListConversationsRequest struct {
 
 func (x *ListConversationsRequest) Reset() {
 	*x = ListConversationsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5719,7 +6040,7 @@ func (x *ListConversationsRequest) String() string {
 func (*ListConversationsRequest) ProtoMessage() {}
 
 func (x *ListConversationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[69]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5732,7 +6053,7 @@ func (x *ListConversationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConversationsRequest.ProtoReflect.Descriptor instead.
 func (*ListConversationsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{69}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ListConversationsRequest) GetLimit() uint32 {
@@ -5792,7 +6113,7 @@ type LastMessage struct {
 
 func (x *LastMessage) Reset() {
 	*x = LastMessage{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5804,7 +6125,7 @@ func (x *LastMessage) String() string {
 func (*LastMessage) ProtoMessage() {}
 
 func (x *LastMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[70]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5817,7 +6138,7 @@ func (x *LastMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LastMessage.ProtoReflect.Descriptor instead.
 func (*LastMessage) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{70}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *LastMessage) GetMessage() *StoredMessage {
@@ -5871,7 +6192,7 @@ type Conversation struct {
 
 func (x *Conversation) Reset() {
 	*x = Conversation{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5883,7 +6204,7 @@ func (x *Conversation) String() string {
 func (*Conversation) ProtoMessage() {}
 
 func (x *Conversation) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[71]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5896,7 +6217,7 @@ func (x *Conversation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conversation.ProtoReflect.Descriptor instead.
 func (*Conversation) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{71}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Conversation) GetChannel() *Channel {
@@ -5930,7 +6251,7 @@ type ListConversationsResponse struct {
 
 func (x *ListConversationsResponse) Reset() {
 	*x = ListConversationsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5942,7 +6263,7 @@ func (x *ListConversationsResponse) String() string {
 func (*ListConversationsResponse) ProtoMessage() {}
 
 func (x *ListConversationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[72]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5955,7 +6276,7 @@ func (x *ListConversationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConversationsResponse.ProtoReflect.Descriptor instead.
 func (*ListConversationsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{72}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ListConversationsResponse) GetConversations() []*Conversation {
@@ -5984,13 +6305,17 @@ type WatchChannelsRequest struct {
 	WithPermissions bool `protobuf:"varint,6,opt,name=with_permissions,json=withPermissions,proto3" json:"with_permissions,omitempty"` // each channel has `permissions`, and is sent again when they change
 	// A channel with has_end_users is sent only once it changes. ListConversations has those channels in pages.
 	DefersEndUsers bool `protobuf:"varint,7,opt,name=defers_end_users,json=defersEndUsers,proto3" json:"defers_end_users,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	WithCursor     bool `protobuf:"varint,8,opt,name=with_cursor,json=withCursor,proto3" json:"with_cursor,omitempty"` // with joined_only: responses have a `cursor`
+	// The last one of an earlier stream with the same request, from any node. Only what has changed since is then sent.
+	// If it cannot be used, every channel is sent, and there is no error.
+	Cursor        string `protobuf:"bytes,9,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WatchChannelsRequest) Reset() {
 	*x = WatchChannelsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6002,7 +6327,7 @@ func (x *WatchChannelsRequest) String() string {
 func (*WatchChannelsRequest) ProtoMessage() {}
 
 func (x *WatchChannelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[73]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6015,7 +6340,7 @@ func (x *WatchChannelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChannelsRequest.ProtoReflect.Descriptor instead.
 func (*WatchChannelsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{73}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *WatchChannelsRequest) GetReaderId() string {
@@ -6067,6 +6392,20 @@ func (x *WatchChannelsRequest) GetDefersEndUsers() bool {
 	return false
 }
 
+func (x *WatchChannelsRequest) GetWithCursor() bool {
+	if x != nil {
+		return x.WithCursor
+	}
+	return false
+}
+
+func (x *WatchChannelsRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
 type ChannelChange struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Channel *Channel               `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`              // with is_gone, only its id
@@ -6083,14 +6422,21 @@ type ChannelChange struct {
 	// Types that are valid to be assigned to Visibility:
 	//
 	//	*ChannelChange_IsHidden
-	Visibility    isChannelChange_Visibility `protobuf_oneof:"visibility"`
+	Visibility isChannelChange_Visibility `protobuf_oneof:"visibility"`
+	// With joined_only: the newest message of somebody else, since the watch began, that has one of the caller's keywords
+	// (see SetNotifications). Absent if there is none, and in a muted channel.
+	//
+	// Types that are valid to be assigned to Keyword:
+	//
+	//	*ChannelChange_KeywordSequence
+	Keyword       isChannelChange_Keyword `protobuf_oneof:"keyword"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ChannelChange) Reset() {
 	*x = ChannelChange{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6102,7 +6448,7 @@ func (x *ChannelChange) String() string {
 func (*ChannelChange) ProtoMessage() {}
 
 func (x *ChannelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[74]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6115,7 +6461,7 @@ func (x *ChannelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChannelChange.ProtoReflect.Descriptor instead.
 func (*ChannelChange) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{74}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ChannelChange) GetChannel() *Channel {
@@ -6171,6 +6517,22 @@ func (x *ChannelChange) GetIsHidden() bool {
 	return false
 }
 
+func (x *ChannelChange) GetKeyword() isChannelChange_Keyword {
+	if x != nil {
+		return x.Keyword
+	}
+	return nil
+}
+
+func (x *ChannelChange) GetKeywordSequence() uint64 {
+	if x != nil {
+		if x, ok := x.Keyword.(*ChannelChange_KeywordSequence); ok {
+			return x.KeywordSequence
+		}
+	}
+	return 0
+}
+
 type isChannelChange_Move interface {
 	isChannelChange_Move()
 }
@@ -6191,6 +6553,16 @@ type ChannelChange_IsHidden struct {
 
 func (*ChannelChange_IsHidden) isChannelChange_Visibility() {}
 
+type isChannelChange_Keyword interface {
+	isChannelChange_Keyword()
+}
+
+type ChannelChange_KeywordSequence struct {
+	KeywordSequence uint64 `protobuf:"varint,6,opt,name=keyword_sequence,json=keywordSequence,proto3,oneof"`
+}
+
+func (*ChannelChange_KeywordSequence) isChannelChange_Keyword() {}
+
 // Changes are merged into at most four responses a second. Each has the channel's current state.
 type WatchChannelsResponse struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -6209,14 +6581,26 @@ type WatchChannelsResponse struct {
 	// Types that are valid to be assigned to Deferral:
 	//
 	//	*WatchChannelsResponse_HasDeferred
-	Deferral      isWatchChannelsResponse_Deferral `protobuf_oneof:"deferral"`
+	Deferral isWatchChannelsResponse_Deferral `protobuf_oneof:"deferral"`
+	// With with_cursor, in a response that leaves nothing to be sent. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Position:
+	//
+	//	*WatchChannelsResponse_Cursor
+	Position isWatchChannelsResponse_Position `protobuf_oneof:"position"`
+	// With is_complete, set if the request's cursor was used: the channels that were not sent are as they were.
+	//
+	// Types that are valid to be assigned to Resumption:
+	//
+	//	*WatchChannelsResponse_Resumed
+	Resumption    isWatchChannelsResponse_Resumption `protobuf_oneof:"resumption"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WatchChannelsResponse) Reset() {
 	*x = WatchChannelsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6228,7 +6612,7 @@ func (x *WatchChannelsResponse) String() string {
 func (*WatchChannelsResponse) ProtoMessage() {}
 
 func (x *WatchChannelsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[75]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6241,7 +6625,7 @@ func (x *WatchChannelsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChannelsResponse.ProtoReflect.Descriptor instead.
 func (*WatchChannelsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{75}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *WatchChannelsResponse) GetChanges() []*ChannelChange {
@@ -6297,6 +6681,38 @@ func (x *WatchChannelsResponse) GetHasDeferred() bool {
 	return false
 }
 
+func (x *WatchChannelsResponse) GetPosition() isWatchChannelsResponse_Position {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+func (x *WatchChannelsResponse) GetCursor() string {
+	if x != nil {
+		if x, ok := x.Position.(*WatchChannelsResponse_Cursor); ok {
+			return x.Cursor
+		}
+	}
+	return ""
+}
+
+func (x *WatchChannelsResponse) GetResumption() isWatchChannelsResponse_Resumption {
+	if x != nil {
+		return x.Resumption
+	}
+	return nil
+}
+
+func (x *WatchChannelsResponse) GetResumed() *Resumption {
+	if x != nil {
+		if x, ok := x.Resumption.(*WatchChannelsResponse_Resumed); ok {
+			return x.Resumed
+		}
+	}
+	return nil
+}
+
 type isWatchChannelsResponse_Policy interface {
 	isWatchChannelsResponse_Policy()
 }
@@ -6317,6 +6733,81 @@ type WatchChannelsResponse_HasDeferred struct {
 
 func (*WatchChannelsResponse_HasDeferred) isWatchChannelsResponse_Deferral() {}
 
+type isWatchChannelsResponse_Position interface {
+	isWatchChannelsResponse_Position()
+}
+
+type WatchChannelsResponse_Cursor struct {
+	Cursor string `protobuf:"bytes,6,opt,name=cursor,proto3,oneof"`
+}
+
+func (*WatchChannelsResponse_Cursor) isWatchChannelsResponse_Position() {}
+
+type isWatchChannelsResponse_Resumption interface {
+	isWatchChannelsResponse_Resumption()
+}
+
+type WatchChannelsResponse_Resumed struct {
+	Resumed *Resumption `protobuf:"bytes,7,opt,name=resumed,proto3,oneof"`
+}
+
+func (*WatchChannelsResponse_Resumed) isWatchChannelsResponse_Resumption() {}
+
+// What else may have changed. Each can be set although nothing has.
+type Resumption struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	HasInboxChanged bool                   `protobuf:"varint,1,opt,name=has_inbox_changed,json=hasInboxChanged,proto3" json:"has_inbox_changed,omitempty"` // the reader's inbox or followed threads, since the cursor
+	// Anything but channels, messages and the inbox, such as accounts, groups or preferences, since the earlier stream
+	// began.
+	HasRestChanged bool `protobuf:"varint,2,opt,name=has_rest_changed,json=hasRestChanged,proto3" json:"has_rest_changed,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *Resumption) Reset() {
+	*x = Resumption{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Resumption) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Resumption) ProtoMessage() {}
+
+func (x *Resumption) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Resumption.ProtoReflect.Descriptor instead.
+func (*Resumption) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{79}
+}
+
+func (x *Resumption) GetHasInboxChanged() bool {
+	if x != nil {
+		return x.HasInboxChanged
+	}
+	return false
+}
+
+func (x *Resumption) GetHasRestChanged() bool {
+	if x != nil {
+		return x.HasRestChanged
+	}
+	return false
+}
+
 // What a channel keeps; 0: no limit. Only max_age_ms can remove the newest message.
 type Retention struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -6335,7 +6826,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6347,7 +6838,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[76]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6360,7 +6851,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{76}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Retention) GetMaxMessages() uint64 {
@@ -6430,7 +6921,7 @@ type UpdateChannelRequest struct {
 
 func (x *UpdateChannelRequest) Reset() {
 	*x = UpdateChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6442,7 +6933,7 @@ func (x *UpdateChannelRequest) String() string {
 func (*UpdateChannelRequest) ProtoMessage() {}
 
 func (x *UpdateChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[77]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6455,7 +6946,7 @@ func (x *UpdateChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateChannelRequest.ProtoReflect.Descriptor instead.
 func (*UpdateChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{77}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *UpdateChannelRequest) GetChannelId() string {
@@ -6488,7 +6979,7 @@ type UpdateChannelResponse struct {
 
 func (x *UpdateChannelResponse) Reset() {
 	*x = UpdateChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6500,7 +6991,7 @@ func (x *UpdateChannelResponse) String() string {
 func (*UpdateChannelResponse) ProtoMessage() {}
 
 func (x *UpdateChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[78]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6513,7 +7004,7 @@ func (x *UpdateChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateChannelResponse.ProtoReflect.Descriptor instead.
 func (*UpdateChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{78}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *UpdateChannelResponse) GetChannel() *Channel {
@@ -6533,7 +7024,7 @@ type PurgeChannelRequest struct {
 
 func (x *PurgeChannelRequest) Reset() {
 	*x = PurgeChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6545,7 +7036,7 @@ func (x *PurgeChannelRequest) String() string {
 func (*PurgeChannelRequest) ProtoMessage() {}
 
 func (x *PurgeChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[79]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6558,7 +7049,7 @@ func (x *PurgeChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeChannelRequest.ProtoReflect.Descriptor instead.
 func (*PurgeChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{79}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *PurgeChannelRequest) GetChannelId() string {
@@ -6584,7 +7075,7 @@ type PurgeChannelResponse struct {
 
 func (x *PurgeChannelResponse) Reset() {
 	*x = PurgeChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6596,7 +7087,7 @@ func (x *PurgeChannelResponse) String() string {
 func (*PurgeChannelResponse) ProtoMessage() {}
 
 func (x *PurgeChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[80]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6609,7 +7100,7 @@ func (x *PurgeChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeChannelResponse.ProtoReflect.Descriptor instead.
 func (*PurgeChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{80}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *PurgeChannelResponse) GetFirstSequence() uint64 {
@@ -6629,7 +7120,7 @@ type DeleteChannelRequest struct {
 
 func (x *DeleteChannelRequest) Reset() {
 	*x = DeleteChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6641,7 +7132,7 @@ func (x *DeleteChannelRequest) String() string {
 func (*DeleteChannelRequest) ProtoMessage() {}
 
 func (x *DeleteChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[81]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6654,7 +7145,7 @@ func (x *DeleteChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteChannelRequest.ProtoReflect.Descriptor instead.
 func (*DeleteChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{81}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *DeleteChannelRequest) GetChannelId() string {
@@ -6679,7 +7170,7 @@ type DeleteChannelResponse struct {
 
 func (x *DeleteChannelResponse) Reset() {
 	*x = DeleteChannelResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6691,7 +7182,7 @@ func (x *DeleteChannelResponse) String() string {
 func (*DeleteChannelResponse) ProtoMessage() {}
 
 func (x *DeleteChannelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[82]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6704,7 +7195,7 @@ func (x *DeleteChannelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteChannelResponse.ProtoReflect.Descriptor instead.
 func (*DeleteChannelResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{82}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{86}
 }
 
 type GetPresenceRequest struct {
@@ -6716,7 +7207,7 @@ type GetPresenceRequest struct {
 
 func (x *GetPresenceRequest) Reset() {
 	*x = GetPresenceRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6728,7 +7219,7 @@ func (x *GetPresenceRequest) String() string {
 func (*GetPresenceRequest) ProtoMessage() {}
 
 func (x *GetPresenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[83]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6741,7 +7232,7 @@ func (x *GetPresenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPresenceRequest.ProtoReflect.Descriptor instead.
 func (*GetPresenceRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{83}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *GetPresenceRequest) GetChannelId() string {
@@ -6761,7 +7252,7 @@ type GetPresenceResponse struct {
 
 func (x *GetPresenceResponse) Reset() {
 	*x = GetPresenceResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6773,7 +7264,7 @@ func (x *GetPresenceResponse) String() string {
 func (*GetPresenceResponse) ProtoMessage() {}
 
 func (x *GetPresenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[84]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6786,7 +7277,7 @@ func (x *GetPresenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPresenceResponse.ProtoReflect.Descriptor instead.
 func (*GetPresenceResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{84}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *GetPresenceResponse) GetUserIds() []string {
@@ -6815,7 +7306,7 @@ type SendSignalRequest struct {
 
 func (x *SendSignalRequest) Reset() {
 	*x = SendSignalRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6827,7 +7318,7 @@ func (x *SendSignalRequest) String() string {
 func (*SendSignalRequest) ProtoMessage() {}
 
 func (x *SendSignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[85]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6840,7 +7331,7 @@ func (x *SendSignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSignalRequest.ProtoReflect.Descriptor instead.
 func (*SendSignalRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{85}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *SendSignalRequest) GetChannelId() string {
@@ -6879,7 +7370,7 @@ type SendSignalResponse struct {
 
 func (x *SendSignalResponse) Reset() {
 	*x = SendSignalResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6891,7 +7382,7 @@ func (x *SendSignalResponse) String() string {
 func (*SendSignalResponse) ProtoMessage() {}
 
 func (x *SendSignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[86]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6904,7 +7395,7 @@ func (x *SendSignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSignalResponse.ProtoReflect.Descriptor instead.
 func (*SendSignalResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{86}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{90}
 }
 
 type ReadRelatedRequest struct {
@@ -6918,7 +7409,7 @@ type ReadRelatedRequest struct {
 
 func (x *ReadRelatedRequest) Reset() {
 	*x = ReadRelatedRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6930,7 +7421,7 @@ func (x *ReadRelatedRequest) String() string {
 func (*ReadRelatedRequest) ProtoMessage() {}
 
 func (x *ReadRelatedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[87]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6943,7 +7434,7 @@ func (x *ReadRelatedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRelatedRequest.ProtoReflect.Descriptor instead.
 func (*ReadRelatedRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{87}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ReadRelatedRequest) GetChannelId() string {
@@ -6978,7 +7469,7 @@ type ReadRelatedResponse struct {
 
 func (x *ReadRelatedResponse) Reset() {
 	*x = ReadRelatedResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6990,7 +7481,7 @@ func (x *ReadRelatedResponse) String() string {
 func (*ReadRelatedResponse) ProtoMessage() {}
 
 func (x *ReadRelatedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[88]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7003,7 +7494,7 @@ func (x *ReadRelatedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRelatedResponse.ProtoReflect.Descriptor instead.
 func (*ReadRelatedResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{88}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ReadRelatedResponse) GetMessages() []*StoredMessage {
@@ -7039,7 +7530,7 @@ type ReadRepliesRequest struct {
 
 func (x *ReadRepliesRequest) Reset() {
 	*x = ReadRepliesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7051,7 +7542,7 @@ func (x *ReadRepliesRequest) String() string {
 func (*ReadRepliesRequest) ProtoMessage() {}
 
 func (x *ReadRepliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[89]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7064,7 +7555,7 @@ func (x *ReadRepliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepliesRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepliesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{89}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ReadRepliesRequest) GetChannelId() string {
@@ -7106,7 +7597,7 @@ type ReadRepliesResponse struct {
 
 func (x *ReadRepliesResponse) Reset() {
 	*x = ReadRepliesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7118,7 +7609,7 @@ func (x *ReadRepliesResponse) String() string {
 func (*ReadRepliesResponse) ProtoMessage() {}
 
 func (x *ReadRepliesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[90]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7131,7 +7622,7 @@ func (x *ReadRepliesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepliesResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepliesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{90}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ReadRepliesResponse) GetMessages() []*StoredMessage {
@@ -7167,7 +7658,7 @@ type MarkReadRequest struct {
 
 func (x *MarkReadRequest) Reset() {
 	*x = MarkReadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7179,7 +7670,7 @@ func (x *MarkReadRequest) String() string {
 func (*MarkReadRequest) ProtoMessage() {}
 
 func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[91]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7192,7 +7683,7 @@ func (x *MarkReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadRequest.ProtoReflect.Descriptor instead.
 func (*MarkReadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{91}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *MarkReadRequest) GetChannelId() string {
@@ -7232,7 +7723,7 @@ type MarkReadResponse struct {
 
 func (x *MarkReadResponse) Reset() {
 	*x = MarkReadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7244,7 +7735,7 @@ func (x *MarkReadResponse) String() string {
 func (*MarkReadResponse) ProtoMessage() {}
 
 func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[92]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7257,7 +7748,7 @@ func (x *MarkReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReadResponse.ProtoReflect.Descriptor instead.
 func (*MarkReadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{92}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *MarkReadResponse) GetSequence() uint64 {
@@ -7279,7 +7770,7 @@ type ListUnreadRequest struct {
 
 func (x *ListUnreadRequest) Reset() {
 	*x = ListUnreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7291,7 +7782,7 @@ func (x *ListUnreadRequest) String() string {
 func (*ListUnreadRequest) ProtoMessage() {}
 
 func (x *ListUnreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[93]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7304,7 +7795,7 @@ func (x *ListUnreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUnreadRequest.ProtoReflect.Descriptor instead.
 func (*ListUnreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{93}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ListUnreadRequest) GetReaderId() string {
@@ -7345,7 +7836,7 @@ type ListUnreadResponse struct {
 
 func (x *ListUnreadResponse) Reset() {
 	*x = ListUnreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7357,7 +7848,7 @@ func (x *ListUnreadResponse) String() string {
 func (*ListUnreadResponse) ProtoMessage() {}
 
 func (x *ListUnreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[94]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7370,7 +7861,7 @@ func (x *ListUnreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListUnreadResponse.ProtoReflect.Descriptor instead.
 func (*ListUnreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{94}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ListUnreadResponse) GetRows() []*UnreadRow {
@@ -7407,7 +7898,7 @@ type UnreadRow struct {
 
 func (x *UnreadRow) Reset() {
 	*x = UnreadRow{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7419,7 +7910,7 @@ func (x *UnreadRow) String() string {
 func (*UnreadRow) ProtoMessage() {}
 
 func (x *UnreadRow) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[95]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7432,7 +7923,7 @@ func (x *UnreadRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadRow.ProtoReflect.Descriptor instead.
 func (*UnreadRow) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{95}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *UnreadRow) GetChannelId() string {
@@ -7513,7 +8004,7 @@ type JoinChannelRequest struct {
 
 func (x *JoinChannelRequest) Reset() {
 	*x = JoinChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7525,7 +8016,7 @@ func (x *JoinChannelRequest) String() string {
 func (*JoinChannelRequest) ProtoMessage() {}
 
 func (x *JoinChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[96]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7538,7 +8029,7 @@ func (x *JoinChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinChannelRequest.ProtoReflect.Descriptor instead.
 func (*JoinChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{96}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *JoinChannelRequest) GetChannelId() string {
@@ -7565,7 +8056,7 @@ type LeaveChannelRequest struct {
 
 func (x *LeaveChannelRequest) Reset() {
 	*x = LeaveChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7577,7 +8068,7 @@ func (x *LeaveChannelRequest) String() string {
 func (*LeaveChannelRequest) ProtoMessage() {}
 
 func (x *LeaveChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[97]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7590,7 +8081,7 @@ func (x *LeaveChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveChannelRequest.ProtoReflect.Descriptor instead.
 func (*LeaveChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{97}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *LeaveChannelRequest) GetChannelId() string {
@@ -7619,7 +8110,7 @@ type SetChannelSettingsRequest struct {
 
 func (x *SetChannelSettingsRequest) Reset() {
 	*x = SetChannelSettingsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7631,7 +8122,7 @@ func (x *SetChannelSettingsRequest) String() string {
 func (*SetChannelSettingsRequest) ProtoMessage() {}
 
 func (x *SetChannelSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[98]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7644,7 +8135,7 @@ func (x *SetChannelSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelSettingsRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{98}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *SetChannelSettingsRequest) GetChannelId() string {
@@ -7683,7 +8174,7 @@ type SetChannelSettingsResponse struct {
 
 func (x *SetChannelSettingsResponse) Reset() {
 	*x = SetChannelSettingsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7695,7 +8186,7 @@ func (x *SetChannelSettingsResponse) String() string {
 func (*SetChannelSettingsResponse) ProtoMessage() {}
 
 func (x *SetChannelSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[99]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7708,7 +8199,7 @@ func (x *SetChannelSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelSettingsResponse.ProtoReflect.Descriptor instead.
 func (*SetChannelSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{99}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{103}
 }
 
 type SetChannelDefaultRequest struct {
@@ -7721,7 +8212,7 @@ type SetChannelDefaultRequest struct {
 
 func (x *SetChannelDefaultRequest) Reset() {
 	*x = SetChannelDefaultRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7733,7 +8224,7 @@ func (x *SetChannelDefaultRequest) String() string {
 func (*SetChannelDefaultRequest) ProtoMessage() {}
 
 func (x *SetChannelDefaultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[100]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7746,7 +8237,7 @@ func (x *SetChannelDefaultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChannelDefaultRequest.ProtoReflect.Descriptor instead.
 func (*SetChannelDefaultRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{100}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *SetChannelDefaultRequest) GetChannelId() string {
@@ -7773,7 +8264,7 @@ type ArchiveChannelRequest struct {
 
 func (x *ArchiveChannelRequest) Reset() {
 	*x = ArchiveChannelRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7785,7 +8276,7 @@ func (x *ArchiveChannelRequest) String() string {
 func (*ArchiveChannelRequest) ProtoMessage() {}
 
 func (x *ArchiveChannelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[101]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7798,7 +8289,7 @@ func (x *ArchiveChannelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ArchiveChannelRequest.ProtoReflect.Descriptor instead.
 func (*ArchiveChannelRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{101}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ArchiveChannelRequest) GetChannelId() string {
@@ -7827,7 +8318,7 @@ type ReadThreadRequest struct {
 
 func (x *ReadThreadRequest) Reset() {
 	*x = ReadThreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7839,7 +8330,7 @@ func (x *ReadThreadRequest) String() string {
 func (*ReadThreadRequest) ProtoMessage() {}
 
 func (x *ReadThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[102]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7852,7 +8343,7 @@ func (x *ReadThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadThreadRequest.ProtoReflect.Descriptor instead.
 func (*ReadThreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{102}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ReadThreadRequest) GetChannelId() string {
@@ -7893,7 +8384,7 @@ type ReadThreadResponse struct {
 
 func (x *ReadThreadResponse) Reset() {
 	*x = ReadThreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7905,7 +8396,7 @@ func (x *ReadThreadResponse) String() string {
 func (*ReadThreadResponse) ProtoMessage() {}
 
 func (x *ReadThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[103]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7918,7 +8409,7 @@ func (x *ReadThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadThreadResponse.ProtoReflect.Descriptor instead.
 func (*ReadThreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{103}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ReadThreadResponse) GetMessages() []*StoredMessage {
@@ -7946,7 +8437,7 @@ type GetThreadsRequest struct {
 
 func (x *GetThreadsRequest) Reset() {
 	*x = GetThreadsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7958,7 +8449,7 @@ func (x *GetThreadsRequest) String() string {
 func (*GetThreadsRequest) ProtoMessage() {}
 
 func (x *GetThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[104]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7971,7 +8462,7 @@ func (x *GetThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetThreadsRequest.ProtoReflect.Descriptor instead.
 func (*GetThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{104}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *GetThreadsRequest) GetChannelId() string {
@@ -8010,7 +8501,7 @@ type Thread struct {
 
 func (x *Thread) Reset() {
 	*x = Thread{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8022,7 +8513,7 @@ func (x *Thread) String() string {
 func (*Thread) ProtoMessage() {}
 
 func (x *Thread) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[105]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8035,7 +8526,7 @@ func (x *Thread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Thread.ProtoReflect.Descriptor instead.
 func (*Thread) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{105}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Thread) GetRootSequence() uint64 {
@@ -8096,7 +8587,7 @@ type GetThreadsResponse struct {
 
 func (x *GetThreadsResponse) Reset() {
 	*x = GetThreadsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8108,7 +8599,7 @@ func (x *GetThreadsResponse) String() string {
 func (*GetThreadsResponse) ProtoMessage() {}
 
 func (x *GetThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[106]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8121,7 +8612,7 @@ func (x *GetThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetThreadsResponse.ProtoReflect.Descriptor instead.
 func (*GetThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{106}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *GetThreadsResponse) GetThreads() []*Thread {
@@ -8143,7 +8634,7 @@ type ListThreadsRequest struct {
 
 func (x *ListThreadsRequest) Reset() {
 	*x = ListThreadsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8155,7 +8646,7 @@ func (x *ListThreadsRequest) String() string {
 func (*ListThreadsRequest) ProtoMessage() {}
 
 func (x *ListThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[107]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8168,7 +8659,7 @@ func (x *ListThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListThreadsRequest.ProtoReflect.Descriptor instead.
 func (*ListThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{107}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *ListThreadsRequest) GetReaderId() string {
@@ -8217,7 +8708,7 @@ type FollowedThread struct {
 
 func (x *FollowedThread) Reset() {
 	*x = FollowedThread{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8229,7 +8720,7 @@ func (x *FollowedThread) String() string {
 func (*FollowedThread) ProtoMessage() {}
 
 func (x *FollowedThread) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[108]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8242,7 +8733,7 @@ func (x *FollowedThread) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowedThread.ProtoReflect.Descriptor instead.
 func (*FollowedThread) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{108}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *FollowedThread) GetChannelId() string {
@@ -8312,7 +8803,7 @@ type ListThreadsResponse struct {
 
 func (x *ListThreadsResponse) Reset() {
 	*x = ListThreadsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8324,7 +8815,7 @@ func (x *ListThreadsResponse) String() string {
 func (*ListThreadsResponse) ProtoMessage() {}
 
 func (x *ListThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[109]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8337,7 +8828,7 @@ func (x *ListThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListThreadsResponse.ProtoReflect.Descriptor instead.
 func (*ListThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{109}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ListThreadsResponse) GetThreads() []*FollowedThread {
@@ -8373,7 +8864,7 @@ type FollowThreadRequest struct {
 
 func (x *FollowThreadRequest) Reset() {
 	*x = FollowThreadRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8385,7 +8876,7 @@ func (x *FollowThreadRequest) String() string {
 func (*FollowThreadRequest) ProtoMessage() {}
 
 func (x *FollowThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[110]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8398,7 +8889,7 @@ func (x *FollowThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowThreadRequest.ProtoReflect.Descriptor instead.
 func (*FollowThreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{110}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *FollowThreadRequest) GetChannelId() string {
@@ -8437,7 +8928,7 @@ type FollowThreadResponse struct {
 
 func (x *FollowThreadResponse) Reset() {
 	*x = FollowThreadResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8449,7 +8940,7 @@ func (x *FollowThreadResponse) String() string {
 func (*FollowThreadResponse) ProtoMessage() {}
 
 func (x *FollowThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[111]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8462,7 +8953,7 @@ func (x *FollowThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowThreadResponse.ProtoReflect.Descriptor instead.
 func (*FollowThreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{111}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{115}
 }
 
 type ListInboxRequest struct {
@@ -8477,7 +8968,7 @@ type ListInboxRequest struct {
 
 func (x *ListInboxRequest) Reset() {
 	*x = ListInboxRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8489,7 +8980,7 @@ func (x *ListInboxRequest) String() string {
 func (*ListInboxRequest) ProtoMessage() {}
 
 func (x *ListInboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[112]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8502,7 +8993,7 @@ func (x *ListInboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInboxRequest.ProtoReflect.Descriptor instead.
 func (*ListInboxRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{112}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ListInboxRequest) GetReaderId() string {
@@ -8552,7 +9043,7 @@ type InboxItem struct {
 
 func (x *InboxItem) Reset() {
 	*x = InboxItem{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8564,7 +9055,7 @@ func (x *InboxItem) String() string {
 func (*InboxItem) ProtoMessage() {}
 
 func (x *InboxItem) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[113]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8577,7 +9068,7 @@ func (x *InboxItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InboxItem.ProtoReflect.Descriptor instead.
 func (*InboxItem) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{113}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *InboxItem) GetChannelId() string {
@@ -8651,7 +9142,7 @@ type ListInboxResponse struct {
 
 func (x *ListInboxResponse) Reset() {
 	*x = ListInboxResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8663,7 +9154,7 @@ func (x *ListInboxResponse) String() string {
 func (*ListInboxResponse) ProtoMessage() {}
 
 func (x *ListInboxResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[114]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8676,7 +9167,7 @@ func (x *ListInboxResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInboxResponse.ProtoReflect.Descriptor instead.
 func (*ListInboxResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{114}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ListInboxResponse) GetItems() []*InboxItem {
@@ -8704,7 +9195,7 @@ type SetPinnedRequest struct {
 
 func (x *SetPinnedRequest) Reset() {
 	*x = SetPinnedRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[115]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8716,7 +9207,7 @@ func (x *SetPinnedRequest) String() string {
 func (*SetPinnedRequest) ProtoMessage() {}
 
 func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[115]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8729,7 +9220,7 @@ func (x *SetPinnedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedRequest.ProtoReflect.Descriptor instead.
 func (*SetPinnedRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{115}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *SetPinnedRequest) GetChannelId() string {
@@ -8761,7 +9252,7 @@ type SetPinnedResponse struct {
 
 func (x *SetPinnedResponse) Reset() {
 	*x = SetPinnedResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[116]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8773,7 +9264,7 @@ func (x *SetPinnedResponse) String() string {
 func (*SetPinnedResponse) ProtoMessage() {}
 
 func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[116]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8786,7 +9277,7 @@ func (x *SetPinnedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPinnedResponse.ProtoReflect.Descriptor instead.
 func (*SetPinnedResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{116}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{120}
 }
 
 type ListPinsRequest struct {
@@ -8798,7 +9289,7 @@ type ListPinsRequest struct {
 
 func (x *ListPinsRequest) Reset() {
 	*x = ListPinsRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[117]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8810,7 +9301,7 @@ func (x *ListPinsRequest) String() string {
 func (*ListPinsRequest) ProtoMessage() {}
 
 func (x *ListPinsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[117]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8823,7 +9314,7 @@ func (x *ListPinsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPinsRequest.ProtoReflect.Descriptor instead.
 func (*ListPinsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{117}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *ListPinsRequest) GetChannelId() string {
@@ -8848,7 +9339,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[118]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8860,7 +9351,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[118]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8873,7 +9364,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{118}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Pin) GetMessage() *StoredMessage {
@@ -8932,7 +9423,7 @@ type ListPinsResponse struct {
 
 func (x *ListPinsResponse) Reset() {
 	*x = ListPinsResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[119]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8944,7 +9435,7 @@ func (x *ListPinsResponse) String() string {
 func (*ListPinsResponse) ProtoMessage() {}
 
 func (x *ListPinsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[119]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8957,7 +9448,7 @@ func (x *ListPinsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPinsResponse.ProtoReflect.Descriptor instead.
 func (*ListPinsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{119}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ListPinsResponse) GetPins() []*Pin {
@@ -8977,7 +9468,7 @@ type SetPreferenceRequest struct {
 
 func (x *SetPreferenceRequest) Reset() {
 	*x = SetPreferenceRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[120]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8989,7 +9480,7 @@ func (x *SetPreferenceRequest) String() string {
 func (*SetPreferenceRequest) ProtoMessage() {}
 
 func (x *SetPreferenceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[120]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9002,7 +9493,7 @@ func (x *SetPreferenceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreferenceRequest.ProtoReflect.Descriptor instead.
 func (*SetPreferenceRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{120}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *SetPreferenceRequest) GetKey() string {
@@ -9027,7 +9518,7 @@ type SetPreferenceResponse struct {
 
 func (x *SetPreferenceResponse) Reset() {
 	*x = SetPreferenceResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[121]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9039,7 +9530,7 @@ func (x *SetPreferenceResponse) String() string {
 func (*SetPreferenceResponse) ProtoMessage() {}
 
 func (x *SetPreferenceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[121]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9052,7 +9543,7 @@ func (x *SetPreferenceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPreferenceResponse.ProtoReflect.Descriptor instead.
 func (*SetPreferenceResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{121}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{125}
 }
 
 type ListPreferencesRequest struct {
@@ -9063,7 +9554,7 @@ type ListPreferencesRequest struct {
 
 func (x *ListPreferencesRequest) Reset() {
 	*x = ListPreferencesRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[122]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9075,7 +9566,7 @@ func (x *ListPreferencesRequest) String() string {
 func (*ListPreferencesRequest) ProtoMessage() {}
 
 func (x *ListPreferencesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[122]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9088,7 +9579,7 @@ func (x *ListPreferencesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPreferencesRequest.ProtoReflect.Descriptor instead.
 func (*ListPreferencesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{122}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{126}
 }
 
 type Preference struct {
@@ -9101,7 +9592,7 @@ type Preference struct {
 
 func (x *Preference) Reset() {
 	*x = Preference{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[123]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9113,7 +9604,7 @@ func (x *Preference) String() string {
 func (*Preference) ProtoMessage() {}
 
 func (x *Preference) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[123]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9126,7 +9617,7 @@ func (x *Preference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preference.ProtoReflect.Descriptor instead.
 func (*Preference) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{123}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Preference) GetKey() string {
@@ -9152,7 +9643,7 @@ type ListPreferencesResponse struct {
 
 func (x *ListPreferencesResponse) Reset() {
 	*x = ListPreferencesResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[124]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9164,7 +9655,7 @@ func (x *ListPreferencesResponse) String() string {
 func (*ListPreferencesResponse) ProtoMessage() {}
 
 func (x *ListPreferencesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[124]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9177,7 +9668,7 @@ func (x *ListPreferencesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPreferencesResponse.ProtoReflect.Descriptor instead.
 func (*ListPreferencesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{124}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ListPreferencesResponse) GetPreferences() []*Preference {
@@ -9198,7 +9689,7 @@ type NotLeader struct {
 
 func (x *NotLeader) Reset() {
 	*x = NotLeader{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[125]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9210,7 +9701,7 @@ func (x *NotLeader) String() string {
 func (*NotLeader) ProtoMessage() {}
 
 func (x *NotLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[125]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9223,7 +9714,7 @@ func (x *NotLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotLeader.ProtoReflect.Descriptor instead.
 func (*NotLeader) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{125}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *NotLeader) GetLeaderGrpcTarget() string {
@@ -9242,19 +9733,25 @@ func (x *NotLeader) GetRaftLeaderId() string {
 
 // A message or a reminder that waits for its time.
 type Scheduled struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ScheduledId   string                 `protobuf:"bytes,1,opt,name=scheduled_id,json=scheduledId,proto3" json:"scheduled_id,omitempty"`
-	Message       *SendMessageRequest    `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	SendUnixMs    int64                  `protobuf:"varint,3,opt,name=send_unix_ms,json=sendUnixMs,proto3" json:"send_unix_ms,omitempty"`
-	IsReminder    bool                   `protobuf:"varint,4,opt,name=is_reminder,json=isReminder,proto3" json:"is_reminder,omitempty"`
-	Failure       string                 `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"` // empty while it waits; otherwise the reason why it was not sent
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	ScheduledId string                 `protobuf:"bytes,1,opt,name=scheduled_id,json=scheduledId,proto3" json:"scheduled_id,omitempty"`
+	Message     *SendMessageRequest    `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	SendUnixMs  int64                  `protobuf:"varint,3,opt,name=send_unix_ms,json=sendUnixMs,proto3" json:"send_unix_ms,omitempty"`
+	IsReminder  bool                   `protobuf:"varint,4,opt,name=is_reminder,json=isReminder,proto3" json:"is_reminder,omitempty"`
+	Failure     string                 `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"` // empty while it waits; otherwise the reason why it was not sent
+	// Absent unless it repeats. send_unix_ms is then its next time.
+	//
+	// Types that are valid to be assigned to Series:
+	//
+	//	*Scheduled_Repeat
+	Series        isScheduled_Series `protobuf_oneof:"series"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[126]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9266,7 +9763,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[126]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9279,7 +9776,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{126}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Scheduled) GetScheduledId() string {
@@ -9317,6 +9814,93 @@ func (x *Scheduled) GetFailure() string {
 	return ""
 }
 
+func (x *Scheduled) GetSeries() isScheduled_Series {
+	if x != nil {
+		return x.Series
+	}
+	return nil
+}
+
+func (x *Scheduled) GetRepeat() *Repeat {
+	if x != nil {
+		if x, ok := x.Series.(*Scheduled_Repeat); ok {
+			return x.Repeat
+		}
+	}
+	return nil
+}
+
+type isScheduled_Series interface {
+	isScheduled_Series()
+}
+
+type Scheduled_Repeat struct {
+	Repeat *Repeat `protobuf:"bytes,6,opt,name=repeat,proto3,oneof"`
+}
+
+func (*Scheduled_Repeat) isScheduled_Series() {}
+
+// The days on which a scheduled message is sent again, at the local time of its first send_unix_ms.
+type Repeat struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Weekdays      []uint32               `protobuf:"varint,1,rep,packed,name=weekdays,proto3" json:"weekdays,omitempty"`                  // 1 to 7, for Monday to Sunday
+	DayOfMonth    uint32                 `protobuf:"varint,2,opt,name=day_of_month,json=dayOfMonth,proto3" json:"day_of_month,omitempty"` // in place of weekdays: 1 to 31; a shorter month uses its last day
+	TimeZone      string                 `protobuf:"bytes,3,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`          // an IANA name, such as "Europe/Berlin"
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Repeat) Reset() {
+	*x = Repeat{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[131]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Repeat) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Repeat) ProtoMessage() {}
+
+func (x *Repeat) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[131]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
+func (*Repeat) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{131}
+}
+
+func (x *Repeat) GetWeekdays() []uint32 {
+	if x != nil {
+		return x.Weekdays
+	}
+	return nil
+}
+
+func (x *Repeat) GetDayOfMonth() uint32 {
+	if x != nil {
+		return x.DayOfMonth
+	}
+	return 0
+}
+
+func (x *Repeat) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
 type ScheduleMessageRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required: a MESSAGE. If its client_message_id is repeated, the first result is returned, also after sending.
@@ -9324,14 +9908,15 @@ type ScheduleMessageRequest struct {
 	SendUnixMs int64               `protobuf:"varint,2,opt,name=send_unix_ms,json=sendUnixMs,proto3" json:"send_unix_ms,omitempty"` // in the future, and within a year
 	IsReminder bool                `protobuf:"varint,3,opt,name=is_reminder,json=isReminder,proto3" json:"is_reminder,omitempty"`   // it goes to the caller's own direct channel, and `message` has no channel_id
 	// One of the caller's, which is cancelled in the same step. `message` may take over its files.
-	ReplacesScheduledId string `protobuf:"bytes,4,opt,name=replaces_scheduled_id,json=replacesScheduledId,proto3" json:"replaces_scheduled_id,omitempty"`
+	ReplacesScheduledId string  `protobuf:"bytes,4,opt,name=replaces_scheduled_id,json=replacesScheduledId,proto3" json:"replaces_scheduled_id,omitempty"`
+	Repeat              *Repeat `protobuf:"bytes,5,opt,name=repeat,proto3" json:"repeat,omitempty"` // absent: once. A repeating message has no files.
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
 
 func (x *ScheduleMessageRequest) Reset() {
 	*x = ScheduleMessageRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[127]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9343,7 +9928,7 @@ func (x *ScheduleMessageRequest) String() string {
 func (*ScheduleMessageRequest) ProtoMessage() {}
 
 func (x *ScheduleMessageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[127]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9356,7 +9941,7 @@ func (x *ScheduleMessageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleMessageRequest.ProtoReflect.Descriptor instead.
 func (*ScheduleMessageRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{127}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *ScheduleMessageRequest) GetMessage() *SendMessageRequest {
@@ -9387,6 +9972,13 @@ func (x *ScheduleMessageRequest) GetReplacesScheduledId() string {
 	return ""
 }
 
+func (x *ScheduleMessageRequest) GetRepeat() *Repeat {
+	if x != nil {
+		return x.Repeat
+	}
+	return nil
+}
+
 type ScheduleMessageResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Scheduled     *Scheduled             `protobuf:"bytes,1,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
@@ -9396,7 +9988,7 @@ type ScheduleMessageResponse struct {
 
 func (x *ScheduleMessageResponse) Reset() {
 	*x = ScheduleMessageResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[128]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9408,7 +10000,7 @@ func (x *ScheduleMessageResponse) String() string {
 func (*ScheduleMessageResponse) ProtoMessage() {}
 
 func (x *ScheduleMessageResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[128]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9421,7 +10013,7 @@ func (x *ScheduleMessageResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleMessageResponse.ProtoReflect.Descriptor instead.
 func (*ScheduleMessageResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{128}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *ScheduleMessageResponse) GetScheduled() *Scheduled {
@@ -9442,7 +10034,7 @@ type ListScheduledRequest struct {
 
 func (x *ListScheduledRequest) Reset() {
 	*x = ListScheduledRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[129]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9454,7 +10046,7 @@ func (x *ListScheduledRequest) String() string {
 func (*ListScheduledRequest) ProtoMessage() {}
 
 func (x *ListScheduledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[129]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9467,7 +10059,7 @@ func (x *ListScheduledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListScheduledRequest.ProtoReflect.Descriptor instead.
 func (*ListScheduledRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{129}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *ListScheduledRequest) GetAfterScheduledId() string {
@@ -9502,7 +10094,7 @@ type ListScheduledResponse struct {
 
 func (x *ListScheduledResponse) Reset() {
 	*x = ListScheduledResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[130]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9514,7 +10106,7 @@ func (x *ListScheduledResponse) String() string {
 func (*ListScheduledResponse) ProtoMessage() {}
 
 func (x *ListScheduledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[130]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9527,7 +10119,7 @@ func (x *ListScheduledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListScheduledResponse.ProtoReflect.Descriptor instead.
 func (*ListScheduledResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{130}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *ListScheduledResponse) GetScheduled() []*Scheduled {
@@ -9560,7 +10152,7 @@ type CancelScheduledRequest struct {
 
 func (x *CancelScheduledRequest) Reset() {
 	*x = CancelScheduledRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[131]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9572,7 +10164,7 @@ func (x *CancelScheduledRequest) String() string {
 func (*CancelScheduledRequest) ProtoMessage() {}
 
 func (x *CancelScheduledRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[131]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9585,7 +10177,7 @@ func (x *CancelScheduledRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelScheduledRequest.ProtoReflect.Descriptor instead.
 func (*CancelScheduledRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{131}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *CancelScheduledRequest) GetScheduledId() string {
@@ -9603,7 +10195,7 @@ type CancelScheduledResponse struct {
 
 func (x *CancelScheduledResponse) Reset() {
 	*x = CancelScheduledResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[132]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9615,7 +10207,7 @@ func (x *CancelScheduledResponse) String() string {
 func (*CancelScheduledResponse) ProtoMessage() {}
 
 func (x *CancelScheduledResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[132]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9628,7 +10220,7 @@ func (x *CancelScheduledResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelScheduledResponse.ProtoReflect.Descriptor instead.
 func (*CancelScheduledResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{132}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{137}
 }
 
 // A custom emoji. Texts and reactions have it as ":name:".
@@ -9645,7 +10237,7 @@ type Emoji struct {
 
 func (x *Emoji) Reset() {
 	*x = Emoji{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[133]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9657,7 +10249,7 @@ func (x *Emoji) String() string {
 func (*Emoji) ProtoMessage() {}
 
 func (x *Emoji) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[133]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9670,7 +10262,7 @@ func (x *Emoji) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Emoji.ProtoReflect.Descriptor instead.
 func (*Emoji) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{133}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Emoji) GetName() string {
@@ -9713,7 +10305,7 @@ type SetEmojiRequest struct {
 
 func (x *SetEmojiRequest) Reset() {
 	*x = SetEmojiRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[134]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9725,7 +10317,7 @@ func (x *SetEmojiRequest) String() string {
 func (*SetEmojiRequest) ProtoMessage() {}
 
 func (x *SetEmojiRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[134]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9738,7 +10330,7 @@ func (x *SetEmojiRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmojiRequest.ProtoReflect.Descriptor instead.
 func (*SetEmojiRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{134}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *SetEmojiRequest) GetName() string {
@@ -9771,7 +10363,7 @@ type SetEmojiResponse struct {
 
 func (x *SetEmojiResponse) Reset() {
 	*x = SetEmojiResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[135]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9783,7 +10375,7 @@ func (x *SetEmojiResponse) String() string {
 func (*SetEmojiResponse) ProtoMessage() {}
 
 func (x *SetEmojiResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[135]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9796,7 +10388,7 @@ func (x *SetEmojiResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetEmojiResponse.ProtoReflect.Descriptor instead.
 func (*SetEmojiResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{135}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *SetEmojiResponse) GetEmoji() *Emoji {
@@ -9815,7 +10407,7 @@ type DeleteEmojiRequest struct {
 
 func (x *DeleteEmojiRequest) Reset() {
 	*x = DeleteEmojiRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[136]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9827,7 +10419,7 @@ func (x *DeleteEmojiRequest) String() string {
 func (*DeleteEmojiRequest) ProtoMessage() {}
 
 func (x *DeleteEmojiRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[136]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9840,7 +10432,7 @@ func (x *DeleteEmojiRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteEmojiRequest.ProtoReflect.Descriptor instead.
 func (*DeleteEmojiRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{136}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *DeleteEmojiRequest) GetName() string {
@@ -9858,7 +10450,7 @@ type DeleteEmojiResponse struct {
 
 func (x *DeleteEmojiResponse) Reset() {
 	*x = DeleteEmojiResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[137]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9870,7 +10462,7 @@ func (x *DeleteEmojiResponse) String() string {
 func (*DeleteEmojiResponse) ProtoMessage() {}
 
 func (x *DeleteEmojiResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[137]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9883,7 +10475,7 @@ func (x *DeleteEmojiResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteEmojiResponse.ProtoReflect.Descriptor instead.
 func (*DeleteEmojiResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{137}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{142}
 }
 
 type ListEmojiRequest struct {
@@ -9898,7 +10490,7 @@ type ListEmojiRequest struct {
 
 func (x *ListEmojiRequest) Reset() {
 	*x = ListEmojiRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[138]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9910,7 +10502,7 @@ func (x *ListEmojiRequest) String() string {
 func (*ListEmojiRequest) ProtoMessage() {}
 
 func (x *ListEmojiRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[138]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9923,7 +10515,7 @@ func (x *ListEmojiRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEmojiRequest.ProtoReflect.Descriptor instead.
 func (*ListEmojiRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{138}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *ListEmojiRequest) GetAfterName() string {
@@ -9964,7 +10556,7 @@ type ListEmojiResponse struct {
 
 func (x *ListEmojiResponse) Reset() {
 	*x = ListEmojiResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[139]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9976,7 +10568,7 @@ func (x *ListEmojiResponse) String() string {
 func (*ListEmojiResponse) ProtoMessage() {}
 
 func (x *ListEmojiResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[139]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9989,7 +10581,7 @@ func (x *ListEmojiResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEmojiResponse.ProtoReflect.Descriptor instead.
 func (*ListEmojiResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{139}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *ListEmojiResponse) GetEmoji() []*Emoji {
@@ -10015,7 +10607,7 @@ type GetEmojiRequest struct {
 
 func (x *GetEmojiRequest) Reset() {
 	*x = GetEmojiRequest{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[140]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10027,7 +10619,7 @@ func (x *GetEmojiRequest) String() string {
 func (*GetEmojiRequest) ProtoMessage() {}
 
 func (x *GetEmojiRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[140]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10040,7 +10632,7 @@ func (x *GetEmojiRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetEmojiRequest.ProtoReflect.Descriptor instead.
 func (*GetEmojiRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{140}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *GetEmojiRequest) GetName() string {
@@ -10061,7 +10653,7 @@ type GetEmojiResponse struct {
 
 func (x *GetEmojiResponse) Reset() {
 	*x = GetEmojiResponse{}
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[141]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10073,7 +10665,7 @@ func (x *GetEmojiResponse) String() string {
 func (*GetEmojiResponse) ProtoMessage() {}
 
 func (x *GetEmojiResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_messaging_proto_msgTypes[141]
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10086,7 +10678,7 @@ func (x *GetEmojiResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetEmojiResponse.ProtoReflect.Descriptor instead.
 func (*GetEmojiResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{141}
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *GetEmojiResponse) GetImage() []byte {
@@ -10124,7 +10716,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
-	"\acreated\x18\x03 \x01(\bR\acreated\"\xab\x06\n" +
+	"\acreated\x18\x03 \x01(\bR\acreated\"\xeb\x06\n" +
 	"\x12SendMessageRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1b\n" +
@@ -10145,10 +10737,24 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x15about_thread_sequence\x18\x0f \x01(\x04R\x13aboutThreadSequence\x12+\n" +
 	"\x11replaced_sequence\x18\x10 \x01(\x04R\x10replacedSequence\x12%\n" +
 	"\x0eerases_earlier\x18\x11 \x01(\bR\rerasesEarlier\x12J\n" +
-	"\bmetadata\x18\x12 \x03(\v2..raftogram.v1.SendMessageRequest.MetadataEntryR\bmetadata\x1a;\n" +
+	"\bmetadata\x18\x12 \x03(\v2..raftogram.v1.SendMessageRequest.MetadataEntryR\bmetadata\x12>\n" +
+	"\rlink_previews\x18\x13 \x03(\v2\x19.raftogram.v1.LinkPreviewR\flinkPreviews\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"}\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb5\x01\n" +
+	"\vLinkPreview\x12\x10\n" +
+	"\x03url\x18\x01 \x01(\tR\x03url\x12\x14\n" +
+	"\x05title\x18\x02 \x01(\tR\x05title\x12 \n" +
+	"\vdescription\x18\x03 \x01(\tR\vdescription\x12\x1b\n" +
+	"\tsite_name\x18\x04 \x01(\tR\bsiteName\x12\x14\n" +
+	"\x05image\x18\x05 \x01(\fR\x05image\x12\x1d\n" +
+	"\thas_image\x18\x06 \x01(\bH\x00R\bhasImageB\n" +
+	"\n" +
+	"\bomission\"&\n" +
+	"\x12PreviewLinkRequest\x12\x10\n" +
+	"\x03url\x18\x01 \x01(\tR\x03url\"J\n" +
+	"\x13PreviewLinkResponse\x123\n" +
+	"\apreview\x18\x01 \x01(\v2\x19.raftogram.v1.LinkPreviewR\apreview\"}\n" +
 	"\tMentioned\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x1f\n" +
 	"\vis_everyone\x18\x02 \x01(\bR\n" +
@@ -10168,7 +10774,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x0fPublishResponse\x12\x1f\n" +
 	"\vacked_frame\x18\x01 \x01(\x04R\n" +
 	"ackedFrame\x12;\n" +
-	"\aresults\x18\x02 \x03(\v2!.raftogram.v1.SendMessageResponseR\aresults\"\xe7\x01\n" +
+	"\aresults\x18\x02 \x03(\v2!.raftogram.v1.SendMessageResponseR\aresults\"\x9d\x02\n" +
 	"\x12ReadHistoryRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12%\n" +
@@ -10176,7 +10782,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\x12'\n" +
 	"\x0fbefore_sequence\x18\x04 \x01(\x04R\x0ebeforeSequence\x12)\n" +
 	"\x11from_time_unix_ms\x18\x05 \x01(\x03R\x0efromTimeUnixMs\x12!\n" +
-	"\fskip_threads\x18\x06 \x01(\bR\vskipThreads\"\x9e\x01\n" +
+	"\fskip_threads\x18\x06 \x01(\bR\vskipThreads\x124\n" +
+	"\x16without_preview_images\x18\a \x01(\bR\x14withoutPreviewImages\"\x9e\x01\n" +
 	"\x13ReadHistoryResponse\x127\n" +
 	"\bmessages\x18\x01 \x03(\v2\x1b.raftogram.v1.StoredMessageR\bmessages\x12\x19\n" +
 	"\bhas_more\x18\x02 \x01(\bR\ahasMore\x12+\n" +
@@ -10206,7 +10813,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x04data\x18\x03 \x01(\fR\x04data\"?\n" +
 	"\bReadMark\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1a\n" +
-	"\bsequence\x18\x02 \x01(\x04R\bsequence\"\xb0\t\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\"\xf0\t\n" +
 	"\rStoredMessage\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1b\n" +
 	"\tauthor_id\x18\x02 \x01(\tR\bauthorId\x12\x18\n" +
@@ -10236,7 +10843,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x15about_thread_sequence\x18\x16 \x01(\x04H\n" +
 	"R\x13aboutThreadSequence\x12#\n" +
 	"\fis_rewritten\x18\x17 \x01(\bH\vR\visRewritten\x12E\n" +
-	"\bmetadata\x18\x18 \x03(\v2).raftogram.v1.StoredMessage.MetadataEntryR\bmetadata\x1a;\n" +
+	"\bmetadata\x18\x18 \x03(\v2).raftogram.v1.StoredMessage.MetadataEntryR\bmetadata\x12>\n" +
+	"\rlink_previews\x18\x19 \x03(\v2\x19.raftogram.v1.LinkPreviewR\flinkPreviews\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\b\n" +
@@ -10318,13 +10926,16 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\"A\n" +
 	"\x16GetInteractionResponse\x12'\n" +
-	"\x0fis_acknowledged\x18\x01 \x01(\bR\x0eisAcknowledged\"\x82\x01\n" +
+	"\x0fis_acknowledged\x18\x01 \x01(\bR\x0eisAcknowledged\"\xb2\x01\n" +
 	"\x04File\x12\x17\n" +
 	"\afile_id\x18\x01 \x01(\tR\x06fileId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
 	"\fcontent_type\x18\x03 \x01(\tR\vcontentType\x12\x12\n" +
 	"\x04size\x18\x04 \x01(\x04R\x04size\x12\x16\n" +
-	"\x06sha256\x18\x05 \x01(\tR\x06sha256\"\xae\x01\n" +
+	"\x06sha256\x18\x05 \x01(\tR\x06sha256\x12!\n" +
+	"\vduration_ms\x18\x06 \x01(\rH\x00R\n" +
+	"durationMsB\v\n" +
+	"\trecording\"\xcf\x01\n" +
 	"\x11UploadFileRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
@@ -10332,7 +10943,9 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\fcontent_type\x18\x03 \x01(\tR\vcontentType\x12\x12\n" +
 	"\x04data\x18\x04 \x01(\fR\x04data\x12\x12\n" +
 	"\x04size\x18\x05 \x01(\x04R\x04size\x12\x1b\n" +
-	"\tis_import\x18\x06 \x01(\bR\bisImport\"N\n" +
+	"\tis_import\x18\x06 \x01(\bR\bisImport\x12\x1f\n" +
+	"\vduration_ms\x18\a \x01(\rR\n" +
+	"durationMs\"N\n" +
 	"\x14DiscardUploadRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x17\n" +
@@ -10362,7 +10975,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x06length\x18\x03 \x01(\x04R\x06length\"R\n" +
 	"\x14DownloadFileResponse\x12&\n" +
 	"\x04file\x18\x01 \x01(\v2\x12.raftogram.v1.FileR\x04file\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\fR\x04data\"\xf8\x02\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\"\xd6\x03\n" +
 	"\x15SearchMessagesRequest\x12\x14\n" +
 	"\x05query\x18\x01 \x01(\tR\x05query\x12\x1d\n" +
 	"\n" +
@@ -10379,14 +10992,19 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\bhas_file\x18\n" +
 	" \x01(\bR\ahasFile\x12\x19\n" +
 	"\bhas_link\x18\v \x01(\bR\ahasLink\x12\x1b\n" +
-	"\tfile_type\x18\f \x01(\tR\bfileType\"\x9e\x01\n" +
+	"\tfile_type\x18\f \x01(\tR\bfileType\x12\x1b\n" +
+	"\tin_thread\x18\r \x01(\bR\binThread\x12 \n" +
+	"\fwith_user_id\x18\x0e \x01(\tR\n" +
+	"withUserId\x12\x1d\n" +
+	"\n" +
+	"with_count\x18\x0f \x01(\bR\twithCount\"\x9e\x01\n" +
 	"\tSearchHit\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x125\n" +
 	"\amessage\x18\x02 \x01(\v2\x1b.raftogram.v1.StoredMessageR\amessage\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x1d\n" +
 	"\teditor_id\x18\x04 \x01(\tH\x00R\beditorIdB\b\n" +
-	"\x06editor\"\xe9\x01\n" +
+	"\x06editor\"\x8a\x02\n" +
 	"\x16SearchMessagesResponse\x12+\n" +
 	"\x04hits\x18\x01 \x03(\v2\x17.raftogram.v1.SearchHitR\x04hits\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1d\n" +
@@ -10394,9 +11012,11 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"is_partial\x18\x03 \x01(\bR\tisPartial\x12%\n" +
 	"\rmatched_forms\x18\x04 \x01(\tH\x00R\fmatchedForms\x12!\n" +
 	"\vis_filtered\x18\x05 \x01(\bH\x01R\n" +
-	"isFilteredB\a\n" +
+	"isFiltered\x12\x16\n" +
+	"\x05count\x18\x06 \x01(\rH\x02R\x05countB\a\n" +
 	"\x05formsB\b\n" +
-	"\x06filter\"\x97\x03\n" +
+	"\x06filterB\a\n" +
+	"\x05total\"\x97\x03\n" +
 	"\x13ListChannelsRequest\x12(\n" +
 	"\x10after_channel_id\x18\x01 \x01(\tR\x0eafterChannelId\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x16\n" +
@@ -10589,7 +11209,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x06unread\x18\x03 \x01(\v2\x17.raftogram.v1.UnreadRowR\x06unread\"\x85\x01\n" +
 	"\x19ListConversationsResponse\x12@\n" +
 	"\rconversations\x18\x01 \x03(\v2\x1a.raftogram.v1.ConversationR\rconversations\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x83\x02\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xbc\x02\n" +
 	"\x14WatchChannelsRequest\x12\x1b\n" +
 	"\treader_id\x18\x01 \x01(\tR\breaderId\x12\x16\n" +
 	"\x06prefix\x18\x02 \x01(\tR\x06prefix\x12\x1f\n" +
@@ -10600,26 +11220,41 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\vwith_hidden\x18\x05 \x01(\bR\n" +
 	"withHidden\x12)\n" +
 	"\x10with_permissions\x18\x06 \x01(\bR\x0fwithPermissions\x12(\n" +
-	"\x10defers_end_users\x18\a \x01(\bR\x0edefersEndUsers\"\xdc\x01\n" +
+	"\x10defers_end_users\x18\a \x01(\bR\x0edefersEndUsers\x12\x1f\n" +
+	"\vwith_cursor\x18\b \x01(\bR\n" +
+	"withCursor\x12\x16\n" +
+	"\x06cursor\x18\t \x01(\tR\x06cursor\"\x94\x02\n" +
 	"\rChannelChange\x12/\n" +
 	"\achannel\x18\x01 \x01(\v2\x15.raftogram.v1.ChannelR\achannel\x12/\n" +
 	"\x06unread\x18\x02 \x01(\v2\x17.raftogram.v1.UnreadRowR\x06unread\x12\x17\n" +
 	"\ais_gone\x18\x03 \x01(\bR\x06isGone\x12\x1b\n" +
 	"\bmoved_to\x18\x04 \x01(\tH\x00R\amovedTo\x12\x1d\n" +
-	"\tis_hidden\x18\x05 \x01(\bH\x01R\bisHiddenB\x06\n" +
+	"\tis_hidden\x18\x05 \x01(\bH\x01R\bisHidden\x12+\n" +
+	"\x10keyword_sequence\x18\x06 \x01(\x04H\x02R\x0fkeywordSequenceB\x06\n" +
 	"\x04moveB\f\n" +
 	"\n" +
-	"visibility\"\x83\x02\n" +
+	"visibilityB\t\n" +
+	"\akeyword\"\xed\x02\n" +
 	"\x15WatchChannelsResponse\x125\n" +
 	"\achanges\x18\x01 \x03(\v2\x1b.raftogram.v1.ChannelChangeR\achanges\x12\x1f\n" +
 	"\vis_complete\x18\x02 \x01(\bR\n" +
 	"isComplete\x12!\n" +
 	"\finbox_unread\x18\x03 \x01(\rR\vinboxUnread\x124\n" +
 	"\x15has_retention_changed\x18\x04 \x01(\bH\x00R\x13hasRetentionChanged\x12#\n" +
-	"\fhas_deferred\x18\x05 \x01(\bH\x01R\vhasDeferredB\b\n" +
+	"\fhas_deferred\x18\x05 \x01(\bH\x01R\vhasDeferred\x12\x18\n" +
+	"\x06cursor\x18\x06 \x01(\tH\x02R\x06cursor\x124\n" +
+	"\aresumed\x18\a \x01(\v2\x18.raftogram.v1.ResumptionH\x03R\aresumedB\b\n" +
 	"\x06policyB\n" +
 	"\n" +
-	"\bdeferral\"\xca\x01\n" +
+	"\bdeferralB\n" +
+	"\n" +
+	"\bpositionB\f\n" +
+	"\n" +
+	"resumption\"b\n" +
+	"\n" +
+	"Resumption\x12*\n" +
+	"\x11has_inbox_changed\x18\x01 \x01(\bR\x0fhasInboxChanged\x12(\n" +
+	"\x10has_rest_changed\x18\x02 \x01(\bR\x0ehasRestChanged\"\xca\x01\n" +
 	"\tRetention\x12!\n" +
 	"\fmax_messages\x18\x01 \x01(\x04R\vmaxMessages\x12\x1b\n" +
 	"\tmax_bytes\x18\x02 \x01(\x04R\bmaxBytes\x12\x1c\n" +
@@ -10845,7 +11480,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\vpreferences\x18\x01 \x03(\v2\x18.raftogram.v1.PreferenceR\vpreferences\"_\n" +
 	"\tNotLeader\x12,\n" +
 	"\x12leader_grpc_target\x18\x01 \x01(\tR\x10leaderGrpcTarget\x12$\n" +
-	"\x0eraft_leader_id\x18\x02 \x01(\tR\fraftLeaderId\"\xc7\x01\n" +
+	"\x0eraft_leader_id\x18\x02 \x01(\tR\fraftLeaderId\"\x81\x02\n" +
 	"\tScheduled\x12!\n" +
 	"\fscheduled_id\x18\x01 \x01(\tR\vscheduledId\x12:\n" +
 	"\amessage\x18\x02 \x01(\v2 .raftogram.v1.SendMessageRequestR\amessage\x12 \n" +
@@ -10853,14 +11488,22 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"sendUnixMs\x12\x1f\n" +
 	"\vis_reminder\x18\x04 \x01(\bR\n" +
 	"isReminder\x12\x18\n" +
-	"\afailure\x18\x05 \x01(\tR\afailure\"\xcb\x01\n" +
+	"\afailure\x18\x05 \x01(\tR\afailure\x12.\n" +
+	"\x06repeat\x18\x06 \x01(\v2\x14.raftogram.v1.RepeatH\x00R\x06repeatB\b\n" +
+	"\x06series\"c\n" +
+	"\x06Repeat\x12\x1a\n" +
+	"\bweekdays\x18\x01 \x03(\rR\bweekdays\x12 \n" +
+	"\fday_of_month\x18\x02 \x01(\rR\n" +
+	"dayOfMonth\x12\x1b\n" +
+	"\ttime_zone\x18\x03 \x01(\tR\btimeZone\"\xf9\x01\n" +
 	"\x16ScheduleMessageRequest\x12:\n" +
 	"\amessage\x18\x01 \x01(\v2 .raftogram.v1.SendMessageRequestR\amessage\x12 \n" +
 	"\fsend_unix_ms\x18\x02 \x01(\x03R\n" +
 	"sendUnixMs\x12\x1f\n" +
 	"\vis_reminder\x18\x03 \x01(\bR\n" +
 	"isReminder\x122\n" +
-	"\x15replaces_scheduled_id\x18\x04 \x01(\tR\x13replacesScheduledId\"P\n" +
+	"\x15replaces_scheduled_id\x18\x04 \x01(\tR\x13replacesScheduledId\x12,\n" +
+	"\x06repeat\x18\x05 \x01(\v2\x14.raftogram.v1.RepeatR\x06repeat\"P\n" +
 	"\x17ScheduleMessageResponse\x125\n" +
 	"\tscheduled\x18\x01 \x01(\v2\x17.raftogram.v1.ScheduledR\tscheduled\"y\n" +
 	"\x14ListScheduledRequest\x12,\n" +
@@ -10917,7 +11560,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\aHistory\x12\a\n" +
 	"\x03ALL\x10\x00\x12\x0e\n" +
 	"\n" +
-	"SINCE_JOIN\x10\x012\xf1+\n" +
+	"SINCE_JOIN\x10\x012\xca,\n" +
 	"\tMessenger\x12X\n" +
 	"\rCreateChannel\x12\".raftogram.v1.CreateChannelRequest\x1a#.raftogram.v1.CreateChannelResponse\x12R\n" +
 	"\vSendMessage\x12 .raftogram.v1.SendMessageRequest\x1a!.raftogram.v1.SendMessageResponse\x12U\n" +
@@ -10984,7 +11627,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x0eGetInteraction\x12#.raftogram.v1.GetInteractionRequest\x1a$.raftogram.v1.GetInteractionResponse\"\x03\x90\x02\x01\x12^\n" +
 	"\x0fScheduleMessage\x12$.raftogram.v1.ScheduleMessageRequest\x1a%.raftogram.v1.ScheduleMessageResponse\x12]\n" +
 	"\rListScheduled\x12\".raftogram.v1.ListScheduledRequest\x1a#.raftogram.v1.ListScheduledResponse\"\x03\x90\x02\x01\x12^\n" +
-	"\x0fCancelScheduled\x12$.raftogram.v1.CancelScheduledRequest\x1a%.raftogram.v1.CancelScheduledResponse\x12I\n" +
+	"\x0fCancelScheduled\x12$.raftogram.v1.CancelScheduledRequest\x1a%.raftogram.v1.CancelScheduledResponse\x12W\n" +
+	"\vPreviewLink\x12 .raftogram.v1.PreviewLinkRequest\x1a!.raftogram.v1.PreviewLinkResponse\"\x03\x90\x02\x01\x12I\n" +
 	"\bSetEmoji\x12\x1d.raftogram.v1.SetEmojiRequest\x1a\x1e.raftogram.v1.SetEmojiResponse\x12R\n" +
 	"\vDeleteEmoji\x12 .raftogram.v1.DeleteEmojiRequest\x1a!.raftogram.v1.DeleteEmojiResponse\x12Q\n" +
 	"\tListEmoji\x12\x1e.raftogram.v1.ListEmojiRequest\x1a\x1f.raftogram.v1.ListEmojiResponse\"\x03\x90\x02\x01\x12N\n" +
@@ -11004,7 +11648,7 @@ func file_raftogram_v1_messaging_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_messaging_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 148)
+var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 153)
 var file_raftogram_v1_messaging_proto_goTypes = []any{
 	(MessageKind)(0),                      // 0: raftogram.v1.MessageKind
 	(History)(0),                          // 1: raftogram.v1.History
@@ -11016,365 +11660,378 @@ var file_raftogram_v1_messaging_proto_goTypes = []any{
 	(*CreateChannelRequest)(nil),          // 7: raftogram.v1.CreateChannelRequest
 	(*CreateChannelResponse)(nil),         // 8: raftogram.v1.CreateChannelResponse
 	(*SendMessageRequest)(nil),            // 9: raftogram.v1.SendMessageRequest
-	(*Mentioned)(nil),                     // 10: raftogram.v1.Mentioned
-	(*SendMessageResponse)(nil),           // 11: raftogram.v1.SendMessageResponse
-	(*SendMessagesRequest)(nil),           // 12: raftogram.v1.SendMessagesRequest
-	(*SendMessagesResponse)(nil),          // 13: raftogram.v1.SendMessagesResponse
-	(*PublishRequest)(nil),                // 14: raftogram.v1.PublishRequest
-	(*PublishResponse)(nil),               // 15: raftogram.v1.PublishResponse
-	(*ReadHistoryRequest)(nil),            // 16: raftogram.v1.ReadHistoryRequest
-	(*ReadHistoryResponse)(nil),           // 17: raftogram.v1.ReadHistoryResponse
-	(*SubscribeRequest)(nil),              // 18: raftogram.v1.SubscribeRequest
-	(*SubscribeChunk)(nil),                // 19: raftogram.v1.SubscribeChunk
-	(*PresenceChange)(nil),                // 20: raftogram.v1.PresenceChange
-	(*Signal)(nil),                        // 21: raftogram.v1.Signal
-	(*ReadMark)(nil),                      // 22: raftogram.v1.ReadMark
-	(*StoredMessage)(nil),                 // 23: raftogram.v1.StoredMessage
-	(*Button)(nil),                        // 24: raftogram.v1.Button
-	(*Interaction)(nil),                   // 25: raftogram.v1.Interaction
-	(*Command)(nil),                       // 26: raftogram.v1.Command
-	(*SetCommandsRequest)(nil),            // 27: raftogram.v1.SetCommandsRequest
-	(*SetCommandsResponse)(nil),           // 28: raftogram.v1.SetCommandsResponse
-	(*ListCommandsRequest)(nil),           // 29: raftogram.v1.ListCommandsRequest
-	(*AppList)(nil),                       // 30: raftogram.v1.AppList
-	(*ListCommandsResponse)(nil),          // 31: raftogram.v1.ListCommandsResponse
-	(*RunCommandRequest)(nil),             // 32: raftogram.v1.RunCommandRequest
-	(*PressButtonRequest)(nil),            // 33: raftogram.v1.PressButtonRequest
-	(*InteractionResponse)(nil),           // 34: raftogram.v1.InteractionResponse
-	(*GetInteractionRequest)(nil),         // 35: raftogram.v1.GetInteractionRequest
-	(*GetInteractionResponse)(nil),        // 36: raftogram.v1.GetInteractionResponse
-	(*File)(nil),                          // 37: raftogram.v1.File
-	(*UploadFileRequest)(nil),             // 38: raftogram.v1.UploadFileRequest
-	(*DiscardUploadRequest)(nil),          // 39: raftogram.v1.DiscardUploadRequest
-	(*DiscardUploadResponse)(nil),         // 40: raftogram.v1.DiscardUploadResponse
-	(*ListFileUsageRequest)(nil),          // 41: raftogram.v1.ListFileUsageRequest
-	(*FileUsage)(nil),                     // 42: raftogram.v1.FileUsage
-	(*ListFileUsageResponse)(nil),         // 43: raftogram.v1.ListFileUsageResponse
-	(*DeleteUserFilesRequest)(nil),        // 44: raftogram.v1.DeleteUserFilesRequest
-	(*DeleteUserFilesResponse)(nil),       // 45: raftogram.v1.DeleteUserFilesResponse
-	(*DownloadFileRequest)(nil),           // 46: raftogram.v1.DownloadFileRequest
-	(*DownloadFileResponse)(nil),          // 47: raftogram.v1.DownloadFileResponse
-	(*SearchMessagesRequest)(nil),         // 48: raftogram.v1.SearchMessagesRequest
-	(*SearchHit)(nil),                     // 49: raftogram.v1.SearchHit
-	(*SearchMessagesResponse)(nil),        // 50: raftogram.v1.SearchMessagesResponse
-	(*ListChannelsRequest)(nil),           // 51: raftogram.v1.ListChannelsRequest
-	(*ListChannelsResponse)(nil),          // 52: raftogram.v1.ListChannelsResponse
-	(*Channel)(nil),                       // 53: raftogram.v1.Channel
-	(*ChannelPolicy)(nil),                 // 54: raftogram.v1.ChannelPolicy
-	(*SetChannelPolicyRequest)(nil),       // 55: raftogram.v1.SetChannelPolicyRequest
-	(*MakeChannelPrivateRequest)(nil),     // 56: raftogram.v1.MakeChannelPrivateRequest
-	(*TrashChannelRequest)(nil),           // 57: raftogram.v1.TrashChannelRequest
-	(*TrashChannelResponse)(nil),          // 58: raftogram.v1.TrashChannelResponse
-	(*RestoreChannelRequest)(nil),         // 59: raftogram.v1.RestoreChannelRequest
-	(*ListTrashRequest)(nil),              // 60: raftogram.v1.ListTrashRequest
-	(*TrashedChannel)(nil),                // 61: raftogram.v1.TrashedChannel
-	(*ListTrashResponse)(nil),             // 62: raftogram.v1.ListTrashResponse
-	(*ChannelResponse)(nil),               // 63: raftogram.v1.ChannelResponse
-	(*CreatePrivateChannelRequest)(nil),   // 64: raftogram.v1.CreatePrivateChannelRequest
-	(*OpenDirectRequest)(nil),             // 65: raftogram.v1.OpenDirectRequest
-	(*OpenDirectResponse)(nil),            // 66: raftogram.v1.OpenDirectResponse
-	(*AddChannelMembersRequest)(nil),      // 67: raftogram.v1.AddChannelMembersRequest
-	(*RemoveChannelMemberRequest)(nil),    // 68: raftogram.v1.RemoveChannelMemberRequest
-	(*RemoveChannelMemberResponse)(nil),   // 69: raftogram.v1.RemoveChannelMemberResponse
-	(*ListChannelMembersRequest)(nil),     // 70: raftogram.v1.ListChannelMembersRequest
-	(*ChannelMember)(nil),                 // 71: raftogram.v1.ChannelMember
-	(*ListChannelMembersResponse)(nil),    // 72: raftogram.v1.ListChannelMembersResponse
-	(*SetChannelOwnerRequest)(nil),        // 73: raftogram.v1.SetChannelOwnerRequest
-	(*SetTopicRequest)(nil),               // 74: raftogram.v1.SetTopicRequest
-	(*SetChannelMetadataRequest)(nil),     // 75: raftogram.v1.SetChannelMetadataRequest
-	(*ListConversationsRequest)(nil),      // 76: raftogram.v1.ListConversationsRequest
-	(*LastMessage)(nil),                   // 77: raftogram.v1.LastMessage
-	(*Conversation)(nil),                  // 78: raftogram.v1.Conversation
-	(*ListConversationsResponse)(nil),     // 79: raftogram.v1.ListConversationsResponse
-	(*WatchChannelsRequest)(nil),          // 80: raftogram.v1.WatchChannelsRequest
-	(*ChannelChange)(nil),                 // 81: raftogram.v1.ChannelChange
-	(*WatchChannelsResponse)(nil),         // 82: raftogram.v1.WatchChannelsResponse
-	(*Retention)(nil),                     // 83: raftogram.v1.Retention
-	(*UpdateChannelRequest)(nil),          // 84: raftogram.v1.UpdateChannelRequest
-	(*UpdateChannelResponse)(nil),         // 85: raftogram.v1.UpdateChannelResponse
-	(*PurgeChannelRequest)(nil),           // 86: raftogram.v1.PurgeChannelRequest
-	(*PurgeChannelResponse)(nil),          // 87: raftogram.v1.PurgeChannelResponse
-	(*DeleteChannelRequest)(nil),          // 88: raftogram.v1.DeleteChannelRequest
-	(*DeleteChannelResponse)(nil),         // 89: raftogram.v1.DeleteChannelResponse
-	(*GetPresenceRequest)(nil),            // 90: raftogram.v1.GetPresenceRequest
-	(*GetPresenceResponse)(nil),           // 91: raftogram.v1.GetPresenceResponse
-	(*SendSignalRequest)(nil),             // 92: raftogram.v1.SendSignalRequest
-	(*SendSignalResponse)(nil),            // 93: raftogram.v1.SendSignalResponse
-	(*ReadRelatedRequest)(nil),            // 94: raftogram.v1.ReadRelatedRequest
-	(*ReadRelatedResponse)(nil),           // 95: raftogram.v1.ReadRelatedResponse
-	(*ReadRepliesRequest)(nil),            // 96: raftogram.v1.ReadRepliesRequest
-	(*ReadRepliesResponse)(nil),           // 97: raftogram.v1.ReadRepliesResponse
-	(*MarkReadRequest)(nil),               // 98: raftogram.v1.MarkReadRequest
-	(*MarkReadResponse)(nil),              // 99: raftogram.v1.MarkReadResponse
-	(*ListUnreadRequest)(nil),             // 100: raftogram.v1.ListUnreadRequest
-	(*ListUnreadResponse)(nil),            // 101: raftogram.v1.ListUnreadResponse
-	(*UnreadRow)(nil),                     // 102: raftogram.v1.UnreadRow
-	(*JoinChannelRequest)(nil),            // 103: raftogram.v1.JoinChannelRequest
-	(*LeaveChannelRequest)(nil),           // 104: raftogram.v1.LeaveChannelRequest
-	(*SetChannelSettingsRequest)(nil),     // 105: raftogram.v1.SetChannelSettingsRequest
-	(*SetChannelSettingsResponse)(nil),    // 106: raftogram.v1.SetChannelSettingsResponse
-	(*SetChannelDefaultRequest)(nil),      // 107: raftogram.v1.SetChannelDefaultRequest
-	(*ArchiveChannelRequest)(nil),         // 108: raftogram.v1.ArchiveChannelRequest
-	(*ReadThreadRequest)(nil),             // 109: raftogram.v1.ReadThreadRequest
-	(*ReadThreadResponse)(nil),            // 110: raftogram.v1.ReadThreadResponse
-	(*GetThreadsRequest)(nil),             // 111: raftogram.v1.GetThreadsRequest
-	(*Thread)(nil),                        // 112: raftogram.v1.Thread
-	(*GetThreadsResponse)(nil),            // 113: raftogram.v1.GetThreadsResponse
-	(*ListThreadsRequest)(nil),            // 114: raftogram.v1.ListThreadsRequest
-	(*FollowedThread)(nil),                // 115: raftogram.v1.FollowedThread
-	(*ListThreadsResponse)(nil),           // 116: raftogram.v1.ListThreadsResponse
-	(*FollowThreadRequest)(nil),           // 117: raftogram.v1.FollowThreadRequest
-	(*FollowThreadResponse)(nil),          // 118: raftogram.v1.FollowThreadResponse
-	(*ListInboxRequest)(nil),              // 119: raftogram.v1.ListInboxRequest
-	(*InboxItem)(nil),                     // 120: raftogram.v1.InboxItem
-	(*ListInboxResponse)(nil),             // 121: raftogram.v1.ListInboxResponse
-	(*SetPinnedRequest)(nil),              // 122: raftogram.v1.SetPinnedRequest
-	(*SetPinnedResponse)(nil),             // 123: raftogram.v1.SetPinnedResponse
-	(*ListPinsRequest)(nil),               // 124: raftogram.v1.ListPinsRequest
-	(*Pin)(nil),                           // 125: raftogram.v1.Pin
-	(*ListPinsResponse)(nil),              // 126: raftogram.v1.ListPinsResponse
-	(*SetPreferenceRequest)(nil),          // 127: raftogram.v1.SetPreferenceRequest
-	(*SetPreferenceResponse)(nil),         // 128: raftogram.v1.SetPreferenceResponse
-	(*ListPreferencesRequest)(nil),        // 129: raftogram.v1.ListPreferencesRequest
-	(*Preference)(nil),                    // 130: raftogram.v1.Preference
-	(*ListPreferencesResponse)(nil),       // 131: raftogram.v1.ListPreferencesResponse
-	(*NotLeader)(nil),                     // 132: raftogram.v1.NotLeader
-	(*Scheduled)(nil),                     // 133: raftogram.v1.Scheduled
-	(*ScheduleMessageRequest)(nil),        // 134: raftogram.v1.ScheduleMessageRequest
-	(*ScheduleMessageResponse)(nil),       // 135: raftogram.v1.ScheduleMessageResponse
-	(*ListScheduledRequest)(nil),          // 136: raftogram.v1.ListScheduledRequest
-	(*ListScheduledResponse)(nil),         // 137: raftogram.v1.ListScheduledResponse
-	(*CancelScheduledRequest)(nil),        // 138: raftogram.v1.CancelScheduledRequest
-	(*CancelScheduledResponse)(nil),       // 139: raftogram.v1.CancelScheduledResponse
-	(*Emoji)(nil),                         // 140: raftogram.v1.Emoji
-	(*SetEmojiRequest)(nil),               // 141: raftogram.v1.SetEmojiRequest
-	(*SetEmojiResponse)(nil),              // 142: raftogram.v1.SetEmojiResponse
-	(*DeleteEmojiRequest)(nil),            // 143: raftogram.v1.DeleteEmojiRequest
-	(*DeleteEmojiResponse)(nil),           // 144: raftogram.v1.DeleteEmojiResponse
-	(*ListEmojiRequest)(nil),              // 145: raftogram.v1.ListEmojiRequest
-	(*ListEmojiResponse)(nil),             // 146: raftogram.v1.ListEmojiResponse
-	(*GetEmojiRequest)(nil),               // 147: raftogram.v1.GetEmojiRequest
-	(*GetEmojiResponse)(nil),              // 148: raftogram.v1.GetEmojiResponse
-	nil,                                   // 149: raftogram.v1.SendMessageRequest.MetadataEntry
-	nil,                                   // 150: raftogram.v1.StoredMessage.MetadataEntry
-	nil,                                   // 151: raftogram.v1.Channel.MetadataEntry
-	nil,                                   // 152: raftogram.v1.CreatePrivateChannelRequest.MetadataEntry
-	nil,                                   // 153: raftogram.v1.SetChannelMetadataRequest.MetadataEntry
-	nil,                                   // 154: raftogram.v1.ListConversationsRequest.MetadataEntry
+	(*LinkPreview)(nil),                   // 10: raftogram.v1.LinkPreview
+	(*PreviewLinkRequest)(nil),            // 11: raftogram.v1.PreviewLinkRequest
+	(*PreviewLinkResponse)(nil),           // 12: raftogram.v1.PreviewLinkResponse
+	(*Mentioned)(nil),                     // 13: raftogram.v1.Mentioned
+	(*SendMessageResponse)(nil),           // 14: raftogram.v1.SendMessageResponse
+	(*SendMessagesRequest)(nil),           // 15: raftogram.v1.SendMessagesRequest
+	(*SendMessagesResponse)(nil),          // 16: raftogram.v1.SendMessagesResponse
+	(*PublishRequest)(nil),                // 17: raftogram.v1.PublishRequest
+	(*PublishResponse)(nil),               // 18: raftogram.v1.PublishResponse
+	(*ReadHistoryRequest)(nil),            // 19: raftogram.v1.ReadHistoryRequest
+	(*ReadHistoryResponse)(nil),           // 20: raftogram.v1.ReadHistoryResponse
+	(*SubscribeRequest)(nil),              // 21: raftogram.v1.SubscribeRequest
+	(*SubscribeChunk)(nil),                // 22: raftogram.v1.SubscribeChunk
+	(*PresenceChange)(nil),                // 23: raftogram.v1.PresenceChange
+	(*Signal)(nil),                        // 24: raftogram.v1.Signal
+	(*ReadMark)(nil),                      // 25: raftogram.v1.ReadMark
+	(*StoredMessage)(nil),                 // 26: raftogram.v1.StoredMessage
+	(*Button)(nil),                        // 27: raftogram.v1.Button
+	(*Interaction)(nil),                   // 28: raftogram.v1.Interaction
+	(*Command)(nil),                       // 29: raftogram.v1.Command
+	(*SetCommandsRequest)(nil),            // 30: raftogram.v1.SetCommandsRequest
+	(*SetCommandsResponse)(nil),           // 31: raftogram.v1.SetCommandsResponse
+	(*ListCommandsRequest)(nil),           // 32: raftogram.v1.ListCommandsRequest
+	(*AppList)(nil),                       // 33: raftogram.v1.AppList
+	(*ListCommandsResponse)(nil),          // 34: raftogram.v1.ListCommandsResponse
+	(*RunCommandRequest)(nil),             // 35: raftogram.v1.RunCommandRequest
+	(*PressButtonRequest)(nil),            // 36: raftogram.v1.PressButtonRequest
+	(*InteractionResponse)(nil),           // 37: raftogram.v1.InteractionResponse
+	(*GetInteractionRequest)(nil),         // 38: raftogram.v1.GetInteractionRequest
+	(*GetInteractionResponse)(nil),        // 39: raftogram.v1.GetInteractionResponse
+	(*File)(nil),                          // 40: raftogram.v1.File
+	(*UploadFileRequest)(nil),             // 41: raftogram.v1.UploadFileRequest
+	(*DiscardUploadRequest)(nil),          // 42: raftogram.v1.DiscardUploadRequest
+	(*DiscardUploadResponse)(nil),         // 43: raftogram.v1.DiscardUploadResponse
+	(*ListFileUsageRequest)(nil),          // 44: raftogram.v1.ListFileUsageRequest
+	(*FileUsage)(nil),                     // 45: raftogram.v1.FileUsage
+	(*ListFileUsageResponse)(nil),         // 46: raftogram.v1.ListFileUsageResponse
+	(*DeleteUserFilesRequest)(nil),        // 47: raftogram.v1.DeleteUserFilesRequest
+	(*DeleteUserFilesResponse)(nil),       // 48: raftogram.v1.DeleteUserFilesResponse
+	(*DownloadFileRequest)(nil),           // 49: raftogram.v1.DownloadFileRequest
+	(*DownloadFileResponse)(nil),          // 50: raftogram.v1.DownloadFileResponse
+	(*SearchMessagesRequest)(nil),         // 51: raftogram.v1.SearchMessagesRequest
+	(*SearchHit)(nil),                     // 52: raftogram.v1.SearchHit
+	(*SearchMessagesResponse)(nil),        // 53: raftogram.v1.SearchMessagesResponse
+	(*ListChannelsRequest)(nil),           // 54: raftogram.v1.ListChannelsRequest
+	(*ListChannelsResponse)(nil),          // 55: raftogram.v1.ListChannelsResponse
+	(*Channel)(nil),                       // 56: raftogram.v1.Channel
+	(*ChannelPolicy)(nil),                 // 57: raftogram.v1.ChannelPolicy
+	(*SetChannelPolicyRequest)(nil),       // 58: raftogram.v1.SetChannelPolicyRequest
+	(*MakeChannelPrivateRequest)(nil),     // 59: raftogram.v1.MakeChannelPrivateRequest
+	(*TrashChannelRequest)(nil),           // 60: raftogram.v1.TrashChannelRequest
+	(*TrashChannelResponse)(nil),          // 61: raftogram.v1.TrashChannelResponse
+	(*RestoreChannelRequest)(nil),         // 62: raftogram.v1.RestoreChannelRequest
+	(*ListTrashRequest)(nil),              // 63: raftogram.v1.ListTrashRequest
+	(*TrashedChannel)(nil),                // 64: raftogram.v1.TrashedChannel
+	(*ListTrashResponse)(nil),             // 65: raftogram.v1.ListTrashResponse
+	(*ChannelResponse)(nil),               // 66: raftogram.v1.ChannelResponse
+	(*CreatePrivateChannelRequest)(nil),   // 67: raftogram.v1.CreatePrivateChannelRequest
+	(*OpenDirectRequest)(nil),             // 68: raftogram.v1.OpenDirectRequest
+	(*OpenDirectResponse)(nil),            // 69: raftogram.v1.OpenDirectResponse
+	(*AddChannelMembersRequest)(nil),      // 70: raftogram.v1.AddChannelMembersRequest
+	(*RemoveChannelMemberRequest)(nil),    // 71: raftogram.v1.RemoveChannelMemberRequest
+	(*RemoveChannelMemberResponse)(nil),   // 72: raftogram.v1.RemoveChannelMemberResponse
+	(*ListChannelMembersRequest)(nil),     // 73: raftogram.v1.ListChannelMembersRequest
+	(*ChannelMember)(nil),                 // 74: raftogram.v1.ChannelMember
+	(*ListChannelMembersResponse)(nil),    // 75: raftogram.v1.ListChannelMembersResponse
+	(*SetChannelOwnerRequest)(nil),        // 76: raftogram.v1.SetChannelOwnerRequest
+	(*SetTopicRequest)(nil),               // 77: raftogram.v1.SetTopicRequest
+	(*SetChannelMetadataRequest)(nil),     // 78: raftogram.v1.SetChannelMetadataRequest
+	(*ListConversationsRequest)(nil),      // 79: raftogram.v1.ListConversationsRequest
+	(*LastMessage)(nil),                   // 80: raftogram.v1.LastMessage
+	(*Conversation)(nil),                  // 81: raftogram.v1.Conversation
+	(*ListConversationsResponse)(nil),     // 82: raftogram.v1.ListConversationsResponse
+	(*WatchChannelsRequest)(nil),          // 83: raftogram.v1.WatchChannelsRequest
+	(*ChannelChange)(nil),                 // 84: raftogram.v1.ChannelChange
+	(*WatchChannelsResponse)(nil),         // 85: raftogram.v1.WatchChannelsResponse
+	(*Resumption)(nil),                    // 86: raftogram.v1.Resumption
+	(*Retention)(nil),                     // 87: raftogram.v1.Retention
+	(*UpdateChannelRequest)(nil),          // 88: raftogram.v1.UpdateChannelRequest
+	(*UpdateChannelResponse)(nil),         // 89: raftogram.v1.UpdateChannelResponse
+	(*PurgeChannelRequest)(nil),           // 90: raftogram.v1.PurgeChannelRequest
+	(*PurgeChannelResponse)(nil),          // 91: raftogram.v1.PurgeChannelResponse
+	(*DeleteChannelRequest)(nil),          // 92: raftogram.v1.DeleteChannelRequest
+	(*DeleteChannelResponse)(nil),         // 93: raftogram.v1.DeleteChannelResponse
+	(*GetPresenceRequest)(nil),            // 94: raftogram.v1.GetPresenceRequest
+	(*GetPresenceResponse)(nil),           // 95: raftogram.v1.GetPresenceResponse
+	(*SendSignalRequest)(nil),             // 96: raftogram.v1.SendSignalRequest
+	(*SendSignalResponse)(nil),            // 97: raftogram.v1.SendSignalResponse
+	(*ReadRelatedRequest)(nil),            // 98: raftogram.v1.ReadRelatedRequest
+	(*ReadRelatedResponse)(nil),           // 99: raftogram.v1.ReadRelatedResponse
+	(*ReadRepliesRequest)(nil),            // 100: raftogram.v1.ReadRepliesRequest
+	(*ReadRepliesResponse)(nil),           // 101: raftogram.v1.ReadRepliesResponse
+	(*MarkReadRequest)(nil),               // 102: raftogram.v1.MarkReadRequest
+	(*MarkReadResponse)(nil),              // 103: raftogram.v1.MarkReadResponse
+	(*ListUnreadRequest)(nil),             // 104: raftogram.v1.ListUnreadRequest
+	(*ListUnreadResponse)(nil),            // 105: raftogram.v1.ListUnreadResponse
+	(*UnreadRow)(nil),                     // 106: raftogram.v1.UnreadRow
+	(*JoinChannelRequest)(nil),            // 107: raftogram.v1.JoinChannelRequest
+	(*LeaveChannelRequest)(nil),           // 108: raftogram.v1.LeaveChannelRequest
+	(*SetChannelSettingsRequest)(nil),     // 109: raftogram.v1.SetChannelSettingsRequest
+	(*SetChannelSettingsResponse)(nil),    // 110: raftogram.v1.SetChannelSettingsResponse
+	(*SetChannelDefaultRequest)(nil),      // 111: raftogram.v1.SetChannelDefaultRequest
+	(*ArchiveChannelRequest)(nil),         // 112: raftogram.v1.ArchiveChannelRequest
+	(*ReadThreadRequest)(nil),             // 113: raftogram.v1.ReadThreadRequest
+	(*ReadThreadResponse)(nil),            // 114: raftogram.v1.ReadThreadResponse
+	(*GetThreadsRequest)(nil),             // 115: raftogram.v1.GetThreadsRequest
+	(*Thread)(nil),                        // 116: raftogram.v1.Thread
+	(*GetThreadsResponse)(nil),            // 117: raftogram.v1.GetThreadsResponse
+	(*ListThreadsRequest)(nil),            // 118: raftogram.v1.ListThreadsRequest
+	(*FollowedThread)(nil),                // 119: raftogram.v1.FollowedThread
+	(*ListThreadsResponse)(nil),           // 120: raftogram.v1.ListThreadsResponse
+	(*FollowThreadRequest)(nil),           // 121: raftogram.v1.FollowThreadRequest
+	(*FollowThreadResponse)(nil),          // 122: raftogram.v1.FollowThreadResponse
+	(*ListInboxRequest)(nil),              // 123: raftogram.v1.ListInboxRequest
+	(*InboxItem)(nil),                     // 124: raftogram.v1.InboxItem
+	(*ListInboxResponse)(nil),             // 125: raftogram.v1.ListInboxResponse
+	(*SetPinnedRequest)(nil),              // 126: raftogram.v1.SetPinnedRequest
+	(*SetPinnedResponse)(nil),             // 127: raftogram.v1.SetPinnedResponse
+	(*ListPinsRequest)(nil),               // 128: raftogram.v1.ListPinsRequest
+	(*Pin)(nil),                           // 129: raftogram.v1.Pin
+	(*ListPinsResponse)(nil),              // 130: raftogram.v1.ListPinsResponse
+	(*SetPreferenceRequest)(nil),          // 131: raftogram.v1.SetPreferenceRequest
+	(*SetPreferenceResponse)(nil),         // 132: raftogram.v1.SetPreferenceResponse
+	(*ListPreferencesRequest)(nil),        // 133: raftogram.v1.ListPreferencesRequest
+	(*Preference)(nil),                    // 134: raftogram.v1.Preference
+	(*ListPreferencesResponse)(nil),       // 135: raftogram.v1.ListPreferencesResponse
+	(*NotLeader)(nil),                     // 136: raftogram.v1.NotLeader
+	(*Scheduled)(nil),                     // 137: raftogram.v1.Scheduled
+	(*Repeat)(nil),                        // 138: raftogram.v1.Repeat
+	(*ScheduleMessageRequest)(nil),        // 139: raftogram.v1.ScheduleMessageRequest
+	(*ScheduleMessageResponse)(nil),       // 140: raftogram.v1.ScheduleMessageResponse
+	(*ListScheduledRequest)(nil),          // 141: raftogram.v1.ListScheduledRequest
+	(*ListScheduledResponse)(nil),         // 142: raftogram.v1.ListScheduledResponse
+	(*CancelScheduledRequest)(nil),        // 143: raftogram.v1.CancelScheduledRequest
+	(*CancelScheduledResponse)(nil),       // 144: raftogram.v1.CancelScheduledResponse
+	(*Emoji)(nil),                         // 145: raftogram.v1.Emoji
+	(*SetEmojiRequest)(nil),               // 146: raftogram.v1.SetEmojiRequest
+	(*SetEmojiResponse)(nil),              // 147: raftogram.v1.SetEmojiResponse
+	(*DeleteEmojiRequest)(nil),            // 148: raftogram.v1.DeleteEmojiRequest
+	(*DeleteEmojiResponse)(nil),           // 149: raftogram.v1.DeleteEmojiResponse
+	(*ListEmojiRequest)(nil),              // 150: raftogram.v1.ListEmojiRequest
+	(*ListEmojiResponse)(nil),             // 151: raftogram.v1.ListEmojiResponse
+	(*GetEmojiRequest)(nil),               // 152: raftogram.v1.GetEmojiRequest
+	(*GetEmojiResponse)(nil),              // 153: raftogram.v1.GetEmojiResponse
+	nil,                                   // 154: raftogram.v1.SendMessageRequest.MetadataEntry
+	nil,                                   // 155: raftogram.v1.StoredMessage.MetadataEntry
+	nil,                                   // 156: raftogram.v1.Channel.MetadataEntry
+	nil,                                   // 157: raftogram.v1.CreatePrivateChannelRequest.MetadataEntry
+	nil,                                   // 158: raftogram.v1.SetChannelMetadataRequest.MetadataEntry
+	nil,                                   // 159: raftogram.v1.ListConversationsRequest.MetadataEntry
 }
 var file_raftogram_v1_messaging_proto_depIdxs = []int32{
-	83,  // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	87,  // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
 	0,   // 1: raftogram.v1.SendMessageRequest.kind:type_name -> raftogram.v1.MessageKind
-	10,  // 2: raftogram.v1.SendMessageRequest.mentioned:type_name -> raftogram.v1.Mentioned
-	24,  // 3: raftogram.v1.SendMessageRequest.buttons:type_name -> raftogram.v1.Button
-	149, // 4: raftogram.v1.SendMessageRequest.metadata:type_name -> raftogram.v1.SendMessageRequest.MetadataEntry
-	9,   // 5: raftogram.v1.SendMessagesRequest.messages:type_name -> raftogram.v1.SendMessageRequest
-	11,  // 6: raftogram.v1.SendMessagesResponse.results:type_name -> raftogram.v1.SendMessageResponse
-	9,   // 7: raftogram.v1.PublishRequest.messages:type_name -> raftogram.v1.SendMessageRequest
-	11,  // 8: raftogram.v1.PublishResponse.results:type_name -> raftogram.v1.SendMessageResponse
-	23,  // 9: raftogram.v1.ReadHistoryResponse.messages:type_name -> raftogram.v1.StoredMessage
-	23,  // 10: raftogram.v1.SubscribeChunk.messages:type_name -> raftogram.v1.StoredMessage
-	20,  // 11: raftogram.v1.SubscribeChunk.presence:type_name -> raftogram.v1.PresenceChange
-	21,  // 12: raftogram.v1.SubscribeChunk.signals:type_name -> raftogram.v1.Signal
-	22,  // 13: raftogram.v1.SubscribeChunk.reads:type_name -> raftogram.v1.ReadMark
-	0,   // 14: raftogram.v1.StoredMessage.kind:type_name -> raftogram.v1.MessageKind
-	37,  // 15: raftogram.v1.StoredMessage.files:type_name -> raftogram.v1.File
-	10,  // 16: raftogram.v1.StoredMessage.mentioned:type_name -> raftogram.v1.Mentioned
-	24,  // 17: raftogram.v1.StoredMessage.buttons:type_name -> raftogram.v1.Button
-	25,  // 18: raftogram.v1.StoredMessage.interaction:type_name -> raftogram.v1.Interaction
-	150, // 19: raftogram.v1.StoredMessage.metadata:type_name -> raftogram.v1.StoredMessage.MetadataEntry
-	2,   // 20: raftogram.v1.Button.style:type_name -> raftogram.v1.Button.Style
-	26,  // 21: raftogram.v1.SetCommandsRequest.commands:type_name -> raftogram.v1.Command
-	26,  // 22: raftogram.v1.ListCommandsResponse.commands:type_name -> raftogram.v1.Command
-	30,  // 23: raftogram.v1.ListCommandsResponse.apps:type_name -> raftogram.v1.AppList
-	42,  // 24: raftogram.v1.ListFileUsageResponse.users:type_name -> raftogram.v1.FileUsage
-	37,  // 25: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
-	23,  // 26: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
-	49,  // 27: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
-	3,   // 28: raftogram.v1.ListChannelsRequest.kinds:type_name -> raftogram.v1.ListChannelsRequest.Kind
-	53,  // 29: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
-	83,  // 30: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
-	54,  // 31: raftogram.v1.Channel.policy:type_name -> raftogram.v1.ChannelPolicy
-	151, // 32: raftogram.v1.Channel.metadata:type_name -> raftogram.v1.Channel.MetadataEntry
-	4,   // 33: raftogram.v1.ChannelPolicy.posting:type_name -> raftogram.v1.ChannelPolicy.Rule
-	4,   // 34: raftogram.v1.ChannelPolicy.replying:type_name -> raftogram.v1.ChannelPolicy.Rule
-	4,   // 35: raftogram.v1.ChannelPolicy.mentioning_everyone:type_name -> raftogram.v1.ChannelPolicy.Rule
-	4,   // 36: raftogram.v1.ChannelPolicy.curating:type_name -> raftogram.v1.ChannelPolicy.Rule
-	54,  // 37: raftogram.v1.SetChannelPolicyRequest.policy:type_name -> raftogram.v1.ChannelPolicy
-	53,  // 38: raftogram.v1.TrashedChannel.channel:type_name -> raftogram.v1.Channel
-	61,  // 39: raftogram.v1.ListTrashResponse.channels:type_name -> raftogram.v1.TrashedChannel
-	53,  // 40: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
-	1,   // 41: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
-	83,  // 42: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	152, // 43: raftogram.v1.CreatePrivateChannelRequest.metadata:type_name -> raftogram.v1.CreatePrivateChannelRequest.MetadataEntry
-	53,  // 44: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
-	71,  // 45: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
-	153, // 46: raftogram.v1.SetChannelMetadataRequest.metadata:type_name -> raftogram.v1.SetChannelMetadataRequest.MetadataEntry
-	154, // 47: raftogram.v1.ListConversationsRequest.metadata:type_name -> raftogram.v1.ListConversationsRequest.MetadataEntry
-	23,  // 48: raftogram.v1.LastMessage.message:type_name -> raftogram.v1.StoredMessage
-	53,  // 49: raftogram.v1.Conversation.channel:type_name -> raftogram.v1.Channel
-	77,  // 50: raftogram.v1.Conversation.last_message:type_name -> raftogram.v1.LastMessage
-	102, // 51: raftogram.v1.Conversation.unread:type_name -> raftogram.v1.UnreadRow
-	78,  // 52: raftogram.v1.ListConversationsResponse.conversations:type_name -> raftogram.v1.Conversation
-	53,  // 53: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
-	102, // 54: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
-	81,  // 55: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
-	83,  // 56: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
-	53,  // 57: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
-	23,  // 58: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
-	23,  // 59: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
-	102, // 60: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
-	5,   // 61: raftogram.v1.UnreadRow.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
-	5,   // 62: raftogram.v1.SetChannelSettingsRequest.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
-	23,  // 63: raftogram.v1.ReadThreadResponse.messages:type_name -> raftogram.v1.StoredMessage
-	112, // 64: raftogram.v1.GetThreadsResponse.threads:type_name -> raftogram.v1.Thread
-	23,  // 65: raftogram.v1.FollowedThread.root:type_name -> raftogram.v1.StoredMessage
-	112, // 66: raftogram.v1.FollowedThread.thread:type_name -> raftogram.v1.Thread
-	115, // 67: raftogram.v1.ListThreadsResponse.threads:type_name -> raftogram.v1.FollowedThread
-	23,  // 68: raftogram.v1.InboxItem.message:type_name -> raftogram.v1.StoredMessage
-	6,   // 69: raftogram.v1.InboxItem.reason:type_name -> raftogram.v1.InboxItem.Reason
-	120, // 70: raftogram.v1.ListInboxResponse.items:type_name -> raftogram.v1.InboxItem
-	23,  // 71: raftogram.v1.Pin.message:type_name -> raftogram.v1.StoredMessage
-	125, // 72: raftogram.v1.ListPinsResponse.pins:type_name -> raftogram.v1.Pin
-	130, // 73: raftogram.v1.ListPreferencesResponse.preferences:type_name -> raftogram.v1.Preference
-	9,   // 74: raftogram.v1.Scheduled.message:type_name -> raftogram.v1.SendMessageRequest
-	9,   // 75: raftogram.v1.ScheduleMessageRequest.message:type_name -> raftogram.v1.SendMessageRequest
-	133, // 76: raftogram.v1.ScheduleMessageResponse.scheduled:type_name -> raftogram.v1.Scheduled
-	133, // 77: raftogram.v1.ListScheduledResponse.scheduled:type_name -> raftogram.v1.Scheduled
-	37,  // 78: raftogram.v1.ListScheduledResponse.files:type_name -> raftogram.v1.File
-	140, // 79: raftogram.v1.SetEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
-	140, // 80: raftogram.v1.ListEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
-	7,   // 81: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
-	9,   // 82: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
-	12,  // 83: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
-	14,  // 84: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
-	16,  // 85: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
-	51,  // 86: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
-	18,  // 87: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
-	94,  // 88: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
-	96,  // 89: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
-	98,  // 90: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
-	100, // 91: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
-	90,  // 92: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
-	92,  // 93: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
-	84,  // 94: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
-	86,  // 95: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
-	88,  // 96: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
-	64,  // 97: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
-	65,  // 98: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
-	67,  // 99: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
-	68,  // 100: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
-	70,  // 101: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
-	73,  // 102: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
-	74,  // 103: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
-	75,  // 104: raftogram.v1.Messenger.SetChannelMetadata:input_type -> raftogram.v1.SetChannelMetadataRequest
-	76,  // 105: raftogram.v1.Messenger.ListConversations:input_type -> raftogram.v1.ListConversationsRequest
-	80,  // 106: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
-	103, // 107: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
-	104, // 108: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
-	105, // 109: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
-	107, // 110: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
-	108, // 111: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
-	55,  // 112: raftogram.v1.Messenger.SetChannelPolicy:input_type -> raftogram.v1.SetChannelPolicyRequest
-	56,  // 113: raftogram.v1.Messenger.MakeChannelPrivate:input_type -> raftogram.v1.MakeChannelPrivateRequest
-	57,  // 114: raftogram.v1.Messenger.TrashChannel:input_type -> raftogram.v1.TrashChannelRequest
-	59,  // 115: raftogram.v1.Messenger.RestoreChannel:input_type -> raftogram.v1.RestoreChannelRequest
-	60,  // 116: raftogram.v1.Messenger.ListTrash:input_type -> raftogram.v1.ListTrashRequest
-	109, // 117: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
-	111, // 118: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
-	114, // 119: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
-	117, // 120: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
-	119, // 121: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
-	122, // 122: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
-	124, // 123: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
-	127, // 124: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
-	129, // 125: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
-	38,  // 126: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
-	39,  // 127: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
-	46,  // 128: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
-	41,  // 129: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
-	44,  // 130: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
-	48,  // 131: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
-	27,  // 132: raftogram.v1.Messenger.SetCommands:input_type -> raftogram.v1.SetCommandsRequest
-	29,  // 133: raftogram.v1.Messenger.ListCommands:input_type -> raftogram.v1.ListCommandsRequest
-	32,  // 134: raftogram.v1.Messenger.RunCommand:input_type -> raftogram.v1.RunCommandRequest
-	33,  // 135: raftogram.v1.Messenger.PressButton:input_type -> raftogram.v1.PressButtonRequest
-	35,  // 136: raftogram.v1.Messenger.GetInteraction:input_type -> raftogram.v1.GetInteractionRequest
-	134, // 137: raftogram.v1.Messenger.ScheduleMessage:input_type -> raftogram.v1.ScheduleMessageRequest
-	136, // 138: raftogram.v1.Messenger.ListScheduled:input_type -> raftogram.v1.ListScheduledRequest
-	138, // 139: raftogram.v1.Messenger.CancelScheduled:input_type -> raftogram.v1.CancelScheduledRequest
-	141, // 140: raftogram.v1.Messenger.SetEmoji:input_type -> raftogram.v1.SetEmojiRequest
-	143, // 141: raftogram.v1.Messenger.DeleteEmoji:input_type -> raftogram.v1.DeleteEmojiRequest
-	145, // 142: raftogram.v1.Messenger.ListEmoji:input_type -> raftogram.v1.ListEmojiRequest
-	147, // 143: raftogram.v1.Messenger.GetEmoji:input_type -> raftogram.v1.GetEmojiRequest
-	8,   // 144: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
-	11,  // 145: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
-	13,  // 146: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
-	15,  // 147: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
-	17,  // 148: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
-	52,  // 149: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
-	19,  // 150: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
-	95,  // 151: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
-	97,  // 152: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
-	99,  // 153: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
-	101, // 154: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
-	91,  // 155: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
-	93,  // 156: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
-	85,  // 157: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
-	87,  // 158: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
-	89,  // 159: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
-	63,  // 160: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
-	66,  // 161: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
-	63,  // 162: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
-	69,  // 163: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
-	72,  // 164: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
-	63,  // 165: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
-	63,  // 166: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
-	63,  // 167: raftogram.v1.Messenger.SetChannelMetadata:output_type -> raftogram.v1.ChannelResponse
-	79,  // 168: raftogram.v1.Messenger.ListConversations:output_type -> raftogram.v1.ListConversationsResponse
-	82,  // 169: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
-	63,  // 170: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
-	63,  // 171: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
-	106, // 172: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
-	63,  // 173: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
-	63,  // 174: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
-	63,  // 175: raftogram.v1.Messenger.SetChannelPolicy:output_type -> raftogram.v1.ChannelResponse
-	63,  // 176: raftogram.v1.Messenger.MakeChannelPrivate:output_type -> raftogram.v1.ChannelResponse
-	58,  // 177: raftogram.v1.Messenger.TrashChannel:output_type -> raftogram.v1.TrashChannelResponse
-	63,  // 178: raftogram.v1.Messenger.RestoreChannel:output_type -> raftogram.v1.ChannelResponse
-	62,  // 179: raftogram.v1.Messenger.ListTrash:output_type -> raftogram.v1.ListTrashResponse
-	110, // 180: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
-	113, // 181: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
-	116, // 182: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
-	118, // 183: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
-	121, // 184: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
-	123, // 185: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
-	126, // 186: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
-	128, // 187: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
-	131, // 188: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
-	37,  // 189: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
-	40,  // 190: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
-	47,  // 191: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
-	43,  // 192: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
-	45,  // 193: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
-	50,  // 194: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
-	28,  // 195: raftogram.v1.Messenger.SetCommands:output_type -> raftogram.v1.SetCommandsResponse
-	31,  // 196: raftogram.v1.Messenger.ListCommands:output_type -> raftogram.v1.ListCommandsResponse
-	34,  // 197: raftogram.v1.Messenger.RunCommand:output_type -> raftogram.v1.InteractionResponse
-	34,  // 198: raftogram.v1.Messenger.PressButton:output_type -> raftogram.v1.InteractionResponse
-	36,  // 199: raftogram.v1.Messenger.GetInteraction:output_type -> raftogram.v1.GetInteractionResponse
-	135, // 200: raftogram.v1.Messenger.ScheduleMessage:output_type -> raftogram.v1.ScheduleMessageResponse
-	137, // 201: raftogram.v1.Messenger.ListScheduled:output_type -> raftogram.v1.ListScheduledResponse
-	139, // 202: raftogram.v1.Messenger.CancelScheduled:output_type -> raftogram.v1.CancelScheduledResponse
-	142, // 203: raftogram.v1.Messenger.SetEmoji:output_type -> raftogram.v1.SetEmojiResponse
-	144, // 204: raftogram.v1.Messenger.DeleteEmoji:output_type -> raftogram.v1.DeleteEmojiResponse
-	146, // 205: raftogram.v1.Messenger.ListEmoji:output_type -> raftogram.v1.ListEmojiResponse
-	148, // 206: raftogram.v1.Messenger.GetEmoji:output_type -> raftogram.v1.GetEmojiResponse
-	144, // [144:207] is the sub-list for method output_type
-	81,  // [81:144] is the sub-list for method input_type
-	81,  // [81:81] is the sub-list for extension type_name
-	81,  // [81:81] is the sub-list for extension extendee
-	0,   // [0:81] is the sub-list for field type_name
+	13,  // 2: raftogram.v1.SendMessageRequest.mentioned:type_name -> raftogram.v1.Mentioned
+	27,  // 3: raftogram.v1.SendMessageRequest.buttons:type_name -> raftogram.v1.Button
+	154, // 4: raftogram.v1.SendMessageRequest.metadata:type_name -> raftogram.v1.SendMessageRequest.MetadataEntry
+	10,  // 5: raftogram.v1.SendMessageRequest.link_previews:type_name -> raftogram.v1.LinkPreview
+	10,  // 6: raftogram.v1.PreviewLinkResponse.preview:type_name -> raftogram.v1.LinkPreview
+	9,   // 7: raftogram.v1.SendMessagesRequest.messages:type_name -> raftogram.v1.SendMessageRequest
+	14,  // 8: raftogram.v1.SendMessagesResponse.results:type_name -> raftogram.v1.SendMessageResponse
+	9,   // 9: raftogram.v1.PublishRequest.messages:type_name -> raftogram.v1.SendMessageRequest
+	14,  // 10: raftogram.v1.PublishResponse.results:type_name -> raftogram.v1.SendMessageResponse
+	26,  // 11: raftogram.v1.ReadHistoryResponse.messages:type_name -> raftogram.v1.StoredMessage
+	26,  // 12: raftogram.v1.SubscribeChunk.messages:type_name -> raftogram.v1.StoredMessage
+	23,  // 13: raftogram.v1.SubscribeChunk.presence:type_name -> raftogram.v1.PresenceChange
+	24,  // 14: raftogram.v1.SubscribeChunk.signals:type_name -> raftogram.v1.Signal
+	25,  // 15: raftogram.v1.SubscribeChunk.reads:type_name -> raftogram.v1.ReadMark
+	0,   // 16: raftogram.v1.StoredMessage.kind:type_name -> raftogram.v1.MessageKind
+	40,  // 17: raftogram.v1.StoredMessage.files:type_name -> raftogram.v1.File
+	13,  // 18: raftogram.v1.StoredMessage.mentioned:type_name -> raftogram.v1.Mentioned
+	27,  // 19: raftogram.v1.StoredMessage.buttons:type_name -> raftogram.v1.Button
+	28,  // 20: raftogram.v1.StoredMessage.interaction:type_name -> raftogram.v1.Interaction
+	155, // 21: raftogram.v1.StoredMessage.metadata:type_name -> raftogram.v1.StoredMessage.MetadataEntry
+	10,  // 22: raftogram.v1.StoredMessage.link_previews:type_name -> raftogram.v1.LinkPreview
+	2,   // 23: raftogram.v1.Button.style:type_name -> raftogram.v1.Button.Style
+	29,  // 24: raftogram.v1.SetCommandsRequest.commands:type_name -> raftogram.v1.Command
+	29,  // 25: raftogram.v1.ListCommandsResponse.commands:type_name -> raftogram.v1.Command
+	33,  // 26: raftogram.v1.ListCommandsResponse.apps:type_name -> raftogram.v1.AppList
+	45,  // 27: raftogram.v1.ListFileUsageResponse.users:type_name -> raftogram.v1.FileUsage
+	40,  // 28: raftogram.v1.DownloadFileResponse.file:type_name -> raftogram.v1.File
+	26,  // 29: raftogram.v1.SearchHit.message:type_name -> raftogram.v1.StoredMessage
+	52,  // 30: raftogram.v1.SearchMessagesResponse.hits:type_name -> raftogram.v1.SearchHit
+	3,   // 31: raftogram.v1.ListChannelsRequest.kinds:type_name -> raftogram.v1.ListChannelsRequest.Kind
+	56,  // 32: raftogram.v1.ListChannelsResponse.channels:type_name -> raftogram.v1.Channel
+	87,  // 33: raftogram.v1.Channel.retention:type_name -> raftogram.v1.Retention
+	57,  // 34: raftogram.v1.Channel.policy:type_name -> raftogram.v1.ChannelPolicy
+	156, // 35: raftogram.v1.Channel.metadata:type_name -> raftogram.v1.Channel.MetadataEntry
+	4,   // 36: raftogram.v1.ChannelPolicy.posting:type_name -> raftogram.v1.ChannelPolicy.Rule
+	4,   // 37: raftogram.v1.ChannelPolicy.replying:type_name -> raftogram.v1.ChannelPolicy.Rule
+	4,   // 38: raftogram.v1.ChannelPolicy.mentioning_everyone:type_name -> raftogram.v1.ChannelPolicy.Rule
+	4,   // 39: raftogram.v1.ChannelPolicy.curating:type_name -> raftogram.v1.ChannelPolicy.Rule
+	57,  // 40: raftogram.v1.SetChannelPolicyRequest.policy:type_name -> raftogram.v1.ChannelPolicy
+	56,  // 41: raftogram.v1.TrashedChannel.channel:type_name -> raftogram.v1.Channel
+	64,  // 42: raftogram.v1.ListTrashResponse.channels:type_name -> raftogram.v1.TrashedChannel
+	56,  // 43: raftogram.v1.ChannelResponse.channel:type_name -> raftogram.v1.Channel
+	1,   // 44: raftogram.v1.CreatePrivateChannelRequest.history:type_name -> raftogram.v1.History
+	87,  // 45: raftogram.v1.CreatePrivateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	157, // 46: raftogram.v1.CreatePrivateChannelRequest.metadata:type_name -> raftogram.v1.CreatePrivateChannelRequest.MetadataEntry
+	56,  // 47: raftogram.v1.OpenDirectResponse.channel:type_name -> raftogram.v1.Channel
+	74,  // 48: raftogram.v1.ListChannelMembersResponse.members:type_name -> raftogram.v1.ChannelMember
+	158, // 49: raftogram.v1.SetChannelMetadataRequest.metadata:type_name -> raftogram.v1.SetChannelMetadataRequest.MetadataEntry
+	159, // 50: raftogram.v1.ListConversationsRequest.metadata:type_name -> raftogram.v1.ListConversationsRequest.MetadataEntry
+	26,  // 51: raftogram.v1.LastMessage.message:type_name -> raftogram.v1.StoredMessage
+	56,  // 52: raftogram.v1.Conversation.channel:type_name -> raftogram.v1.Channel
+	80,  // 53: raftogram.v1.Conversation.last_message:type_name -> raftogram.v1.LastMessage
+	106, // 54: raftogram.v1.Conversation.unread:type_name -> raftogram.v1.UnreadRow
+	81,  // 55: raftogram.v1.ListConversationsResponse.conversations:type_name -> raftogram.v1.Conversation
+	56,  // 56: raftogram.v1.ChannelChange.channel:type_name -> raftogram.v1.Channel
+	106, // 57: raftogram.v1.ChannelChange.unread:type_name -> raftogram.v1.UnreadRow
+	84,  // 58: raftogram.v1.WatchChannelsResponse.changes:type_name -> raftogram.v1.ChannelChange
+	86,  // 59: raftogram.v1.WatchChannelsResponse.resumed:type_name -> raftogram.v1.Resumption
+	87,  // 60: raftogram.v1.UpdateChannelRequest.retention:type_name -> raftogram.v1.Retention
+	56,  // 61: raftogram.v1.UpdateChannelResponse.channel:type_name -> raftogram.v1.Channel
+	26,  // 62: raftogram.v1.ReadRelatedResponse.messages:type_name -> raftogram.v1.StoredMessage
+	26,  // 63: raftogram.v1.ReadRepliesResponse.messages:type_name -> raftogram.v1.StoredMessage
+	106, // 64: raftogram.v1.ListUnreadResponse.rows:type_name -> raftogram.v1.UnreadRow
+	5,   // 65: raftogram.v1.UnreadRow.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
+	5,   // 66: raftogram.v1.SetChannelSettingsRequest.notify:type_name -> raftogram.v1.SetChannelSettingsRequest.Notify
+	26,  // 67: raftogram.v1.ReadThreadResponse.messages:type_name -> raftogram.v1.StoredMessage
+	116, // 68: raftogram.v1.GetThreadsResponse.threads:type_name -> raftogram.v1.Thread
+	26,  // 69: raftogram.v1.FollowedThread.root:type_name -> raftogram.v1.StoredMessage
+	116, // 70: raftogram.v1.FollowedThread.thread:type_name -> raftogram.v1.Thread
+	119, // 71: raftogram.v1.ListThreadsResponse.threads:type_name -> raftogram.v1.FollowedThread
+	26,  // 72: raftogram.v1.InboxItem.message:type_name -> raftogram.v1.StoredMessage
+	6,   // 73: raftogram.v1.InboxItem.reason:type_name -> raftogram.v1.InboxItem.Reason
+	124, // 74: raftogram.v1.ListInboxResponse.items:type_name -> raftogram.v1.InboxItem
+	26,  // 75: raftogram.v1.Pin.message:type_name -> raftogram.v1.StoredMessage
+	129, // 76: raftogram.v1.ListPinsResponse.pins:type_name -> raftogram.v1.Pin
+	134, // 77: raftogram.v1.ListPreferencesResponse.preferences:type_name -> raftogram.v1.Preference
+	9,   // 78: raftogram.v1.Scheduled.message:type_name -> raftogram.v1.SendMessageRequest
+	138, // 79: raftogram.v1.Scheduled.repeat:type_name -> raftogram.v1.Repeat
+	9,   // 80: raftogram.v1.ScheduleMessageRequest.message:type_name -> raftogram.v1.SendMessageRequest
+	138, // 81: raftogram.v1.ScheduleMessageRequest.repeat:type_name -> raftogram.v1.Repeat
+	137, // 82: raftogram.v1.ScheduleMessageResponse.scheduled:type_name -> raftogram.v1.Scheduled
+	137, // 83: raftogram.v1.ListScheduledResponse.scheduled:type_name -> raftogram.v1.Scheduled
+	40,  // 84: raftogram.v1.ListScheduledResponse.files:type_name -> raftogram.v1.File
+	145, // 85: raftogram.v1.SetEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
+	145, // 86: raftogram.v1.ListEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
+	7,   // 87: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
+	9,   // 88: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
+	15,  // 89: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
+	17,  // 90: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
+	19,  // 91: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
+	54,  // 92: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
+	21,  // 93: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
+	98,  // 94: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
+	100, // 95: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
+	102, // 96: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
+	104, // 97: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
+	94,  // 98: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
+	96,  // 99: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
+	88,  // 100: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
+	90,  // 101: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
+	92,  // 102: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
+	67,  // 103: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
+	68,  // 104: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
+	70,  // 105: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
+	71,  // 106: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
+	73,  // 107: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
+	76,  // 108: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
+	77,  // 109: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
+	78,  // 110: raftogram.v1.Messenger.SetChannelMetadata:input_type -> raftogram.v1.SetChannelMetadataRequest
+	79,  // 111: raftogram.v1.Messenger.ListConversations:input_type -> raftogram.v1.ListConversationsRequest
+	83,  // 112: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
+	107, // 113: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
+	108, // 114: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
+	109, // 115: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
+	111, // 116: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
+	112, // 117: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
+	58,  // 118: raftogram.v1.Messenger.SetChannelPolicy:input_type -> raftogram.v1.SetChannelPolicyRequest
+	59,  // 119: raftogram.v1.Messenger.MakeChannelPrivate:input_type -> raftogram.v1.MakeChannelPrivateRequest
+	60,  // 120: raftogram.v1.Messenger.TrashChannel:input_type -> raftogram.v1.TrashChannelRequest
+	62,  // 121: raftogram.v1.Messenger.RestoreChannel:input_type -> raftogram.v1.RestoreChannelRequest
+	63,  // 122: raftogram.v1.Messenger.ListTrash:input_type -> raftogram.v1.ListTrashRequest
+	113, // 123: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
+	115, // 124: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
+	118, // 125: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
+	121, // 126: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
+	123, // 127: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
+	126, // 128: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
+	128, // 129: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
+	131, // 130: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
+	133, // 131: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
+	41,  // 132: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
+	42,  // 133: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
+	49,  // 134: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
+	44,  // 135: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
+	47,  // 136: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
+	51,  // 137: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
+	30,  // 138: raftogram.v1.Messenger.SetCommands:input_type -> raftogram.v1.SetCommandsRequest
+	32,  // 139: raftogram.v1.Messenger.ListCommands:input_type -> raftogram.v1.ListCommandsRequest
+	35,  // 140: raftogram.v1.Messenger.RunCommand:input_type -> raftogram.v1.RunCommandRequest
+	36,  // 141: raftogram.v1.Messenger.PressButton:input_type -> raftogram.v1.PressButtonRequest
+	38,  // 142: raftogram.v1.Messenger.GetInteraction:input_type -> raftogram.v1.GetInteractionRequest
+	139, // 143: raftogram.v1.Messenger.ScheduleMessage:input_type -> raftogram.v1.ScheduleMessageRequest
+	141, // 144: raftogram.v1.Messenger.ListScheduled:input_type -> raftogram.v1.ListScheduledRequest
+	143, // 145: raftogram.v1.Messenger.CancelScheduled:input_type -> raftogram.v1.CancelScheduledRequest
+	11,  // 146: raftogram.v1.Messenger.PreviewLink:input_type -> raftogram.v1.PreviewLinkRequest
+	146, // 147: raftogram.v1.Messenger.SetEmoji:input_type -> raftogram.v1.SetEmojiRequest
+	148, // 148: raftogram.v1.Messenger.DeleteEmoji:input_type -> raftogram.v1.DeleteEmojiRequest
+	150, // 149: raftogram.v1.Messenger.ListEmoji:input_type -> raftogram.v1.ListEmojiRequest
+	152, // 150: raftogram.v1.Messenger.GetEmoji:input_type -> raftogram.v1.GetEmojiRequest
+	8,   // 151: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
+	14,  // 152: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
+	16,  // 153: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
+	18,  // 154: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
+	20,  // 155: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
+	55,  // 156: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
+	22,  // 157: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
+	99,  // 158: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
+	101, // 159: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
+	103, // 160: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
+	105, // 161: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
+	95,  // 162: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
+	97,  // 163: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
+	89,  // 164: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
+	91,  // 165: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
+	93,  // 166: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
+	66,  // 167: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
+	69,  // 168: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
+	66,  // 169: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
+	72,  // 170: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
+	75,  // 171: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
+	66,  // 172: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
+	66,  // 173: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
+	66,  // 174: raftogram.v1.Messenger.SetChannelMetadata:output_type -> raftogram.v1.ChannelResponse
+	82,  // 175: raftogram.v1.Messenger.ListConversations:output_type -> raftogram.v1.ListConversationsResponse
+	85,  // 176: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
+	66,  // 177: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
+	66,  // 178: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
+	110, // 179: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
+	66,  // 180: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
+	66,  // 181: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
+	66,  // 182: raftogram.v1.Messenger.SetChannelPolicy:output_type -> raftogram.v1.ChannelResponse
+	66,  // 183: raftogram.v1.Messenger.MakeChannelPrivate:output_type -> raftogram.v1.ChannelResponse
+	61,  // 184: raftogram.v1.Messenger.TrashChannel:output_type -> raftogram.v1.TrashChannelResponse
+	66,  // 185: raftogram.v1.Messenger.RestoreChannel:output_type -> raftogram.v1.ChannelResponse
+	65,  // 186: raftogram.v1.Messenger.ListTrash:output_type -> raftogram.v1.ListTrashResponse
+	114, // 187: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
+	117, // 188: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
+	120, // 189: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
+	122, // 190: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
+	125, // 191: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
+	127, // 192: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
+	130, // 193: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
+	132, // 194: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
+	135, // 195: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
+	40,  // 196: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
+	43,  // 197: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
+	50,  // 198: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
+	46,  // 199: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
+	48,  // 200: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
+	53,  // 201: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
+	31,  // 202: raftogram.v1.Messenger.SetCommands:output_type -> raftogram.v1.SetCommandsResponse
+	34,  // 203: raftogram.v1.Messenger.ListCommands:output_type -> raftogram.v1.ListCommandsResponse
+	37,  // 204: raftogram.v1.Messenger.RunCommand:output_type -> raftogram.v1.InteractionResponse
+	37,  // 205: raftogram.v1.Messenger.PressButton:output_type -> raftogram.v1.InteractionResponse
+	39,  // 206: raftogram.v1.Messenger.GetInteraction:output_type -> raftogram.v1.GetInteractionResponse
+	140, // 207: raftogram.v1.Messenger.ScheduleMessage:output_type -> raftogram.v1.ScheduleMessageResponse
+	142, // 208: raftogram.v1.Messenger.ListScheduled:output_type -> raftogram.v1.ListScheduledResponse
+	144, // 209: raftogram.v1.Messenger.CancelScheduled:output_type -> raftogram.v1.CancelScheduledResponse
+	12,  // 210: raftogram.v1.Messenger.PreviewLink:output_type -> raftogram.v1.PreviewLinkResponse
+	147, // 211: raftogram.v1.Messenger.SetEmoji:output_type -> raftogram.v1.SetEmojiResponse
+	149, // 212: raftogram.v1.Messenger.DeleteEmoji:output_type -> raftogram.v1.DeleteEmojiResponse
+	151, // 213: raftogram.v1.Messenger.ListEmoji:output_type -> raftogram.v1.ListEmojiResponse
+	153, // 214: raftogram.v1.Messenger.GetEmoji:output_type -> raftogram.v1.GetEmojiResponse
+	151, // [151:215] is the sub-list for method output_type
+	87,  // [87:151] is the sub-list for method input_type
+	87,  // [87:87] is the sub-list for extension type_name
+	87,  // [87:87] is the sub-list for extension extendee
+	0,   // [0:87] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_messaging_proto_init() }
@@ -11382,10 +12039,13 @@ func file_raftogram_v1_messaging_proto_init() {
 	if File_raftogram_v1_messaging_proto != nil {
 		return
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[10].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[3].OneofWrappers = []any{
+		(*LinkPreview_HasImage)(nil),
+	}
+	file_raftogram_v1_messaging_proto_msgTypes[13].OneofWrappers = []any{
 		(*ReadHistoryResponse_ScannedSequence)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[16].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[19].OneofWrappers = []any{
 		(*StoredMessage_IsFromHook)(nil),
 		(*StoredMessage_SenderId)(nil),
 		(*StoredMessage_Mentioned)(nil),
@@ -11400,22 +12060,26 @@ func file_raftogram_v1_messaging_proto_init() {
 		(*StoredMessage_AboutThreadSequence)(nil),
 		(*StoredMessage_IsRewritten)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[18].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[21].OneofWrappers = []any{
 		(*Interaction_ThreadSequence)(nil),
 		(*Interaction_Type)(nil),
 		(*Interaction_Details)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[24].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[27].OneofWrappers = []any{
 		(*ListCommandsResponse_Apps)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[42].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[33].OneofWrappers = []any{
+		(*File_DurationMs)(nil),
+	}
+	file_raftogram_v1_messaging_proto_msgTypes[45].OneofWrappers = []any{
 		(*SearchHit_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[43].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[46].OneofWrappers = []any{
 		(*SearchMessagesResponse_MatchedForms)(nil),
 		(*SearchMessagesResponse_IsFiltered)(nil),
+		(*SearchMessagesResponse_Count)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[46].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[49].OneofWrappers = []any{
 		(*Channel_LastUnixMs)(nil),
 		(*Channel_Policy)(nil),
 		(*Channel_IsManager)(nil),
@@ -11425,34 +12089,40 @@ func file_raftogram_v1_messaging_proto_init() {
 		(*Channel_HasEndUsers)(nil),
 		(*Channel_CallVersion)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[64].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[67].OneofWrappers = []any{
 		(*ChannelMember_ReadSequence)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[70].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[73].OneofWrappers = []any{
 		(*LastMessage_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[74].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[77].OneofWrappers = []any{
 		(*ChannelChange_MovedTo)(nil),
 		(*ChannelChange_IsHidden)(nil),
+		(*ChannelChange_KeywordSequence)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[75].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[78].OneofWrappers = []any{
 		(*WatchChannelsResponse_HasRetentionChanged)(nil),
 		(*WatchChannelsResponse_HasDeferred)(nil),
+		(*WatchChannelsResponse_Cursor)(nil),
+		(*WatchChannelsResponse_Resumed)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[76].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[80].OneofWrappers = []any{
 		(*Retention_ExpireNewest)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[95].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[99].OneofWrappers = []any{
 		(*UnreadRow_Mentions)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[108].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[112].OneofWrappers = []any{
 		(*FollowedThread_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[113].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[117].OneofWrappers = []any{
 		(*InboxItem_EditorId)(nil),
 	}
-	file_raftogram_v1_messaging_proto_msgTypes[118].OneofWrappers = []any{
+	file_raftogram_v1_messaging_proto_msgTypes[122].OneofWrappers = []any{
 		(*Pin_EditorId)(nil),
+	}
+	file_raftogram_v1_messaging_proto_msgTypes[130].OneofWrappers = []any{
+		(*Scheduled_Repeat)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -11460,7 +12130,7 @@ func file_raftogram_v1_messaging_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_messaging_proto_rawDesc), len(file_raftogram_v1_messaging_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   148,
+			NumMessages:   153,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

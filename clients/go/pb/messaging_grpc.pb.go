@@ -81,6 +81,7 @@ const (
 	Messenger_ScheduleMessage_FullMethodName      = "/raftogram.v1.Messenger/ScheduleMessage"
 	Messenger_ListScheduled_FullMethodName        = "/raftogram.v1.Messenger/ListScheduled"
 	Messenger_CancelScheduled_FullMethodName      = "/raftogram.v1.Messenger/CancelScheduled"
+	Messenger_PreviewLink_FullMethodName          = "/raftogram.v1.Messenger/PreviewLink"
 	Messenger_SetEmoji_FullMethodName             = "/raftogram.v1.Messenger/SetEmoji"
 	Messenger_DeleteEmoji_FullMethodName          = "/raftogram.v1.Messenger/DeleteEmoji"
 	Messenger_ListEmoji_FullMethodName            = "/raftogram.v1.Messenger/ListEmoji"
@@ -243,12 +244,15 @@ type MessengerClient interface {
 	PressButton(ctx context.Context, in *PressButtonRequest, opts ...grpc.CallOption) (*InteractionResponse, error)
 	// Says whether the bot has acknowledged one of the caller's commands or presses.
 	GetInteraction(ctx context.Context, in *GetInteractionRequest, opts ...grpc.CallOption) (*GetInteractionResponse, error)
-	// Stores a message or a reminder, which the cluster sends once, at its time. An account may have 100.
+	// Stores a message or a reminder, which the cluster sends at its time, or repeatedly. An account may have 100.
 	ScheduleMessage(ctx context.Context, in *ScheduleMessageRequest, opts ...grpc.CallOption) (*ScheduleMessageResponse, error)
 	// Lists the caller's scheduled messages and reminders, also those that have failed.
 	ListScheduled(ctx context.Context, in *ListScheduledRequest, opts ...grpc.CallOption) (*ListScheduledResponse, error)
 	// Removes one of the caller's scheduled messages. Fails with NOT_FOUND once it is sent.
 	CancelScheduled(ctx context.Context, in *CancelScheduledRequest, opts ...grpc.CallOption) (*CancelScheduledResponse, error)
+	// Fetches a public web page, and returns a card for a message's `link_previews`. An admin must have allowed that with
+	// SetLinkPreviews.
+	PreviewLink(ctx context.Context, in *PreviewLinkRequest, opts ...grpc.CallOption) (*PreviewLinkResponse, error)
 	// Adds a custom emoji, or another name for one. Guests cannot.
 	SetEmoji(ctx context.Context, in *SetEmojiRequest, opts ...grpc.CallOption) (*SetEmojiResponse, error)
 	// Deletes a custom emoji and its aliases. Only its creator or an admin can.
@@ -890,6 +894,16 @@ func (c *messengerClient) CancelScheduled(ctx context.Context, in *CancelSchedul
 	return out, nil
 }
 
+func (c *messengerClient) PreviewLink(ctx context.Context, in *PreviewLinkRequest, opts ...grpc.CallOption) (*PreviewLinkResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PreviewLinkResponse)
+	err := c.cc.Invoke(ctx, Messenger_PreviewLink_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *messengerClient) SetEmoji(ctx context.Context, in *SetEmojiRequest, opts ...grpc.CallOption) (*SetEmojiResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(SetEmojiResponse)
@@ -1086,12 +1100,15 @@ type MessengerServer interface {
 	PressButton(context.Context, *PressButtonRequest) (*InteractionResponse, error)
 	// Says whether the bot has acknowledged one of the caller's commands or presses.
 	GetInteraction(context.Context, *GetInteractionRequest) (*GetInteractionResponse, error)
-	// Stores a message or a reminder, which the cluster sends once, at its time. An account may have 100.
+	// Stores a message or a reminder, which the cluster sends at its time, or repeatedly. An account may have 100.
 	ScheduleMessage(context.Context, *ScheduleMessageRequest) (*ScheduleMessageResponse, error)
 	// Lists the caller's scheduled messages and reminders, also those that have failed.
 	ListScheduled(context.Context, *ListScheduledRequest) (*ListScheduledResponse, error)
 	// Removes one of the caller's scheduled messages. Fails with NOT_FOUND once it is sent.
 	CancelScheduled(context.Context, *CancelScheduledRequest) (*CancelScheduledResponse, error)
+	// Fetches a public web page, and returns a card for a message's `link_previews`. An admin must have allowed that with
+	// SetLinkPreviews.
+	PreviewLink(context.Context, *PreviewLinkRequest) (*PreviewLinkResponse, error)
 	// Adds a custom emoji, or another name for one. Guests cannot.
 	SetEmoji(context.Context, *SetEmojiRequest) (*SetEmojiResponse, error)
 	// Deletes a custom emoji and its aliases. Only its creator or an admin can.
@@ -1286,6 +1303,9 @@ func (UnimplementedMessengerServer) ListScheduled(context.Context, *ListSchedule
 }
 func (UnimplementedMessengerServer) CancelScheduled(context.Context, *CancelScheduledRequest) (*CancelScheduledResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CancelScheduled not implemented")
+}
+func (UnimplementedMessengerServer) PreviewLink(context.Context, *PreviewLinkRequest) (*PreviewLinkResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method PreviewLink not implemented")
 }
 func (UnimplementedMessengerServer) SetEmoji(context.Context, *SetEmojiRequest) (*SetEmojiResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetEmoji not implemented")
@@ -2339,6 +2359,24 @@ func _Messenger_CancelScheduled_Handler(srv interface{}, ctx context.Context, de
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Messenger_PreviewLink_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PreviewLinkRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).PreviewLink(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_PreviewLink_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).PreviewLink(ctx, req.(*PreviewLinkRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Messenger_SetEmoji_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(SetEmojiRequest)
 	if err := dec(in); err != nil {
@@ -2633,6 +2671,10 @@ var Messenger_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CancelScheduled",
 			Handler:    _Messenger_CancelScheduled_Handler,
+		},
+		{
+			MethodName: "PreviewLink",
+			Handler:    _Messenger_PreviewLink_Handler,
 		},
 		{
 			MethodName: "SetEmoji",

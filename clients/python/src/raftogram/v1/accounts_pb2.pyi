@@ -91,6 +91,9 @@ class User(_message.Message):
     IS_END_USER_FIELD_NUMBER: _builtins.int
     SUBJECT_FIELD_NUMBER: _builtins.int
     METADATA_FIELD_NUMBER: _builtins.int
+    TITLE_FIELD_NUMBER: _builtins.int
+    PRONOUNS_FIELD_NUMBER: _builtins.int
+    PHONE_FIELD_NUMBER: _builtins.int
     user_id: _builtins.str
     """[a-z][a-z0-9_-]{0,31}; never changes"""
     display_name: _builtins.str
@@ -127,6 +130,9 @@ class User(_message.Message):
     needs_sign_on: _builtins.bool
     is_end_user: _builtins.bool
     subject: _builtins.str
+    title: _builtins.str
+    pronouns: _builtins.str
+    phone: _builtins.str
     @_builtins.property
     def roles(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """only for the user and for admins"""
@@ -170,17 +176,26 @@ class User(_message.Message):
         is_end_user: _builtins.bool = ...,
         subject: _builtins.str = ...,
         metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
+        title: _builtins.str = ...,
+        pronouns: _builtins.str = ...,
+        phone: _builtins.str = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "claim", b"claim", "end_user", b"end_user", "is_end_user", b"is_end_user", "is_provisioned", b"is_provisioned", "is_unclaimed", b"is_unclaimed", "language", b"language", "last_active_unix_ms", b"last_active_unix_ms", "locale", b"locale", "login", b"login", "needs_sign_on", b"needs_sign_on", "provisioning", b"provisioning", "sign_on", b"sign_on", "status", b"status", "subject", b"subject", "time_zone", b"time_zone", "zone", b"zone"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "claim", b"claim", "contact", b"contact", "end_user", b"end_user", "form_of_address", b"form_of_address", "is_end_user", b"is_end_user", "is_provisioned", b"is_provisioned", "is_unclaimed", b"is_unclaimed", "job", b"job", "language", b"language", "last_active_unix_ms", b"last_active_unix_ms", "locale", b"locale", "login", b"login", "needs_sign_on", b"needs_sign_on", "phone", b"phone", "pronouns", b"pronouns", "provisioning", b"provisioning", "sign_on", b"sign_on", "status", b"status", "subject", b"subject", "time_zone", b"time_zone", "title", b"title", "zone", b"zone"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "avatar_url", b"avatar_url", "claim", b"claim", "display_name", b"display_name", "email", b"email", "end_user", b"end_user", "guest_until_unix_ms", b"guest_until_unix_ms", "has_second_factor", b"has_second_factor", "is_bot", b"is_bot", "is_disabled", b"is_disabled", "is_email_confirmed", b"is_email_confirmed", "is_end_user", b"is_end_user", "is_erased", b"is_erased", "is_erasing", b"is_erasing", "is_external", b"is_external", "is_guest", b"is_guest", "is_name_shared", b"is_name_shared", "is_provisioned", b"is_provisioned", "is_unclaimed", b"is_unclaimed", "language", b"language", "last_active_unix_ms", b"last_active_unix_ms", "locale", b"locale", "login", b"login", "metadata", b"metadata", "needs_second_factor", b"needs_second_factor", "needs_sign_on", b"needs_sign_on", "provisioning", b"provisioning", "roles", b"roles", "sign_on", b"sign_on", "status", b"status", "subject", b"subject", "time_zone", b"time_zone", "user_id", b"user_id", "zone", b"zone"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "avatar_url", b"avatar_url", "claim", b"claim", "contact", b"contact", "display_name", b"display_name", "email", b"email", "end_user", b"end_user", "form_of_address", b"form_of_address", "guest_until_unix_ms", b"guest_until_unix_ms", "has_second_factor", b"has_second_factor", "is_bot", b"is_bot", "is_disabled", b"is_disabled", "is_email_confirmed", b"is_email_confirmed", "is_end_user", b"is_end_user", "is_erased", b"is_erased", "is_erasing", b"is_erasing", "is_external", b"is_external", "is_guest", b"is_guest", "is_name_shared", b"is_name_shared", "is_provisioned", b"is_provisioned", "is_unclaimed", b"is_unclaimed", "job", b"job", "language", b"language", "last_active_unix_ms", b"last_active_unix_ms", "locale", b"locale", "login", b"login", "metadata", b"metadata", "needs_second_factor", b"needs_second_factor", "needs_sign_on", b"needs_sign_on", "phone", b"phone", "pronouns", b"pronouns", "provisioning", b"provisioning", "roles", b"roles", "sign_on", b"sign_on", "status", b"status", "subject", b"subject", "time_zone", b"time_zone", "title", b"title", "user_id", b"user_id", "zone", b"zone"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_activity: _TypeAlias = _typing.Literal["last_active_unix_ms"]  # noqa: Y015
     _WhichOneofArgType_activity: _TypeAlias = _typing.Literal["activity", b"activity"]  # noqa: Y015
     _WhichOneofReturnType_claim: _TypeAlias = _typing.Literal["is_unclaimed"]  # noqa: Y015
     _WhichOneofArgType_claim: _TypeAlias = _typing.Literal["claim", b"claim"]  # noqa: Y015
+    _WhichOneofReturnType_contact: _TypeAlias = _typing.Literal["phone"]  # noqa: Y015
+    _WhichOneofArgType_contact: _TypeAlias = _typing.Literal["contact", b"contact"]  # noqa: Y015
     _WhichOneofReturnType_end_user: _TypeAlias = _typing.Literal["is_end_user"]  # noqa: Y015
     _WhichOneofArgType_end_user: _TypeAlias = _typing.Literal["end_user", b"end_user"]  # noqa: Y015
+    _WhichOneofReturnType_form_of_address: _TypeAlias = _typing.Literal["pronouns"]  # noqa: Y015
+    _WhichOneofArgType_form_of_address: _TypeAlias = _typing.Literal["form_of_address", b"form_of_address"]  # noqa: Y015
+    _WhichOneofReturnType_job: _TypeAlias = _typing.Literal["title"]  # noqa: Y015
+    _WhichOneofArgType_job: _TypeAlias = _typing.Literal["job", b"job"]  # noqa: Y015
     _WhichOneofReturnType_locale: _TypeAlias = _typing.Literal["language"]  # noqa: Y015
     _WhichOneofArgType_locale: _TypeAlias = _typing.Literal["locale", b"locale"]  # noqa: Y015
     _WhichOneofReturnType_login: _TypeAlias = _typing.Literal["subject"]  # noqa: Y015
@@ -196,7 +211,13 @@ class User(_message.Message):
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_claim) -> _WhichOneofReturnType_claim | None: ...
     @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_contact) -> _WhichOneofReturnType_contact | None: ...
+    @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_end_user) -> _WhichOneofReturnType_end_user | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_form_of_address) -> _WhichOneofReturnType_form_of_address | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_job) -> _WhichOneofReturnType_job | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_locale) -> _WhichOneofReturnType_locale | None: ...
     @_typing.overload
@@ -438,21 +459,46 @@ Global___WhoAmIRequest: _TypeAlias = WhoAmIRequest  # noqa: Y015
 
 @_typing.final
 class SetProfileRequest(_message.Message):
+    """A field that is left out stays as it is. A request without any resets the name to the user id."""
+
     DESCRIPTOR: _descriptor.Descriptor
 
     DISPLAY_NAME_FIELD_NUMBER: _builtins.int
+    TITLE_FIELD_NUMBER: _builtins.int
+    PRONOUNS_FIELD_NUMBER: _builtins.int
+    PHONE_FIELD_NUMBER: _builtins.int
     display_name: _builtins.str
-    """at most 128 bytes; empty: the user id"""
+    """at most 128 bytes; empty counts as left out"""
+    title: _builtins.str
+    """at most 128 bytes. The identity provider's title wins."""
+    pronouns: _builtins.str
+    """at most 64 bytes"""
+    phone: _builtins.str
+    """at most 64 bytes"""
     def __init__(
         self,
         *,
         display_name: _builtins.str = ...,
+        title: _builtins.str = ...,
+        pronouns: _builtins.str = ...,
+        phone: _builtins.str = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["contact", b"contact", "form_of_address", b"form_of_address", "job", b"job", "phone", b"phone", "pronouns", b"pronouns", "title", b"title"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["display_name", b"display_name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["contact", b"contact", "display_name", b"display_name", "form_of_address", b"form_of_address", "job", b"job", "phone", b"phone", "pronouns", b"pronouns", "title", b"title"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType_contact: _TypeAlias = _typing.Literal["phone"]  # noqa: Y015
+    _WhichOneofArgType_contact: _TypeAlias = _typing.Literal["contact", b"contact"]  # noqa: Y015
+    _WhichOneofReturnType_form_of_address: _TypeAlias = _typing.Literal["pronouns"]  # noqa: Y015
+    _WhichOneofArgType_form_of_address: _TypeAlias = _typing.Literal["form_of_address", b"form_of_address"]  # noqa: Y015
+    _WhichOneofReturnType_job: _TypeAlias = _typing.Literal["title"]  # noqa: Y015
+    _WhichOneofArgType_job: _TypeAlias = _typing.Literal["job", b"job"]  # noqa: Y015
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_contact) -> _WhichOneofReturnType_contact | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_form_of_address) -> _WhichOneofReturnType_form_of_address | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_job) -> _WhichOneofReturnType_job | None: ...
 
 Global___SetProfileRequest: _TypeAlias = SetProfileRequest  # noqa: Y015
 
@@ -2400,12 +2446,14 @@ class OrganizationResponse(_message.Message):
     CALL_URL_FIELD_NUMBER: _builtins.int
     PATTERNS_FIELD_NUMBER: _builtins.int
     HAS_CALLS_FIELD_NUMBER: _builtins.int
+    HAS_LINK_PREVIEWS_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     logo_url: _builtins.str
     """empty without a logo. A path that changes with the image: "/v1/logo/VERSION"."""
     call_url: _builtins.str
     """as set by SetLinks; only from GetOrganization, for a caller who has logged in"""
     has_calls: _builtins.bool
+    has_link_previews: _builtins.bool
     @_builtins.property
     def patterns(self) -> _containers.RepeatedCompositeFieldContainer[Global___LinkPattern]:
         """the same"""
@@ -2418,16 +2466,56 @@ class OrganizationResponse(_message.Message):
         call_url: _builtins.str = ...,
         patterns: _abc.Iterable[Global___LinkPattern] | None = ...,
         has_calls: _builtins.bool = ...,
+        has_link_previews: _builtins.bool = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["calls", b"calls", "has_calls", b"has_calls"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["calls", b"calls", "has_calls", b"has_calls", "has_link_previews", b"has_link_previews", "previews", b"previews"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["call_url", b"call_url", "calls", b"calls", "has_calls", b"has_calls", "logo_url", b"logo_url", "name", b"name", "patterns", b"patterns"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["call_url", b"call_url", "calls", b"calls", "has_calls", b"has_calls", "has_link_previews", b"has_link_previews", "logo_url", b"logo_url", "name", b"name", "patterns", b"patterns", "previews", b"previews"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_calls: _TypeAlias = _typing.Literal["has_calls"]  # noqa: Y015
     _WhichOneofArgType_calls: _TypeAlias = _typing.Literal["calls", b"calls"]  # noqa: Y015
+    _WhichOneofReturnType_previews: _TypeAlias = _typing.Literal["has_link_previews"]  # noqa: Y015
+    _WhichOneofArgType_previews: _TypeAlias = _typing.Literal["previews", b"previews"]  # noqa: Y015
+    @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_calls) -> _WhichOneofReturnType_calls | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_previews) -> _WhichOneofReturnType_previews | None: ...
 
 Global___OrganizationResponse: _TypeAlias = OrganizationResponse  # noqa: Y015
+
+@_typing.final
+class SetLinkPreviewsRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    IS_ENABLED_FIELD_NUMBER: _builtins.int
+    is_enabled: _builtins.bool
+    def __init__(
+        self,
+        *,
+        is_enabled: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["is_enabled", b"is_enabled"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetLinkPreviewsRequest: _TypeAlias = SetLinkPreviewsRequest  # noqa: Y015
+
+@_typing.final
+class SetLinkPreviewsResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetLinkPreviewsResponse: _TypeAlias = SetLinkPreviewsResponse  # noqa: Y015
 
 @_typing.final
 class LinkPattern(_message.Message):
@@ -3339,6 +3427,7 @@ class NotificationSettings(_message.Message):
     TIME_ZONE_FIELD_NUMBER: _builtins.int
     HOURS_FIELD_NUMBER: _builtins.int
     LANGUAGE_FIELD_NUMBER: _builtins.int
+    KEYWORDS_FIELD_NUMBER: _builtins.int
     is_mail_off: _builtins.bool
     """no mail about missed messages"""
     time_zone: _builtins.str
@@ -3349,6 +3438,8 @@ class NotificationSettings(_message.Message):
     def hours(self) -> _containers.RepeatedCompositeFieldContainer[Global___NotificationHours]:
         """push, sound and mail happen only inside these; empty: always"""
 
+    @_builtins.property
+    def keywords(self) -> Global___Keywords: ...
     def __init__(
         self,
         *,
@@ -3356,14 +3447,43 @@ class NotificationSettings(_message.Message):
         time_zone: _builtins.str = ...,
         hours: _abc.Iterable[Global___NotificationHours] | None = ...,
         language: _builtins.str = ...,
+        keywords: Global___Keywords | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["alerts", b"alerts", "keywords", b"keywords"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["alerts", b"alerts", "hours", b"hours", "is_mail_off", b"is_mail_off", "keywords", b"keywords", "language", b"language", "time_zone", b"time_zone"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    _WhichOneofReturnType_alerts: _TypeAlias = _typing.Literal["keywords"]  # noqa: Y015
+    _WhichOneofArgType_alerts: _TypeAlias = _typing.Literal["alerts", b"alerts"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_alerts) -> _WhichOneofReturnType_alerts | None: ...
+
+Global___NotificationSettings: _TypeAlias = NotificationSettings  # noqa: Y015
+
+@_typing.final
+class Keywords(_message.Message):
+    """A new message that has one of these as a whole word notifies the person, if they have joined its conversation and
+    have not muted it.
+    """
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    WORDS_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def words(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """at most 20, of at most 64 bytes each; case does not matter"""
+
+    def __init__(
+        self,
+        *,
+        words: _abc.Iterable[_builtins.str] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["hours", b"hours", "is_mail_off", b"is_mail_off", "language", b"language", "time_zone", b"time_zone"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["words", b"words"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
-Global___NotificationSettings: _TypeAlias = NotificationSettings  # noqa: Y015
+Global___Keywords: _TypeAlias = Keywords  # noqa: Y015
 
 @_typing.final
 class SetNotificationsRequest(_message.Message):

@@ -233,6 +233,11 @@ class AccountsStub(object):
                 request_serializer=raftogram_dot_v1_dot_accounts__pb2.SetLinksRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_accounts__pb2.SetLinksResponse.FromString,
                 )
+        self.SetLinkPreviews = channel.unary_unary(
+                '/raftogram.v1.Accounts/SetLinkPreviews',
+                request_serializer=raftogram_dot_v1_dot_accounts__pb2.SetLinkPreviewsRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_accounts__pb2.SetLinkPreviewsResponse.FromString,
+                )
         self.SetRetentionPolicy = channel.unary_unary(
                 '/raftogram.v1.Accounts/SetRetentionPolicy',
                 request_serializer=raftogram_dot_v1_dot_accounts__pb2.SetRetentionPolicyRequest.SerializeToString,
@@ -389,7 +394,7 @@ class AccountsServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def SetProfile(self, request, context):
-        """Changes the caller's display name.
+        """Changes the caller's display name, title, pronouns or phone number.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -698,6 +703,13 @@ class AccountsServicer(object):
 
     def SetLinks(self, request, context):
         """Replaces the addresses that calls and ticket numbers lead to. No node fetches them.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def SetLinkPreviews(self, request, context):
+        """Turns the previews of outside links on or off. While they are on, nodes fetch the public pages that members name.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -1095,6 +1107,11 @@ def add_AccountsServicer_to_server(servicer, server):
                     servicer.SetLinks,
                     request_deserializer=raftogram_dot_v1_dot_accounts__pb2.SetLinksRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_accounts__pb2.SetLinksResponse.SerializeToString,
+            ),
+            'SetLinkPreviews': grpc.unary_unary_rpc_method_handler(
+                    servicer.SetLinkPreviews,
+                    request_deserializer=raftogram_dot_v1_dot_accounts__pb2.SetLinkPreviewsRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_accounts__pb2.SetLinkPreviewsResponse.SerializeToString,
             ),
             'SetRetentionPolicy': grpc.unary_unary_rpc_method_handler(
                     servicer.SetRetentionPolicy,
@@ -1953,6 +1970,23 @@ class Accounts(object):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/SetLinks',
             raftogram_dot_v1_dot_accounts__pb2.SetLinksRequest.SerializeToString,
             raftogram_dot_v1_dot_accounts__pb2.SetLinksResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def SetLinkPreviews(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Accounts/SetLinkPreviews',
+            raftogram_dot_v1_dot_accounts__pb2.SetLinkPreviewsRequest.SerializeToString,
+            raftogram_dot_v1_dot_accounts__pb2.SetLinkPreviewsResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -53,7 +53,7 @@ class AccountsStub:
     WhoAmI: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.WhoAmIRequest, _accounts_pb2.UserResponse]
     """Describes the caller, with or without an account."""
     SetProfile: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetProfileRequest, _accounts_pb2.UserResponse]
-    """Changes the caller's display name."""
+    """Changes the caller's display name, title, pronouns or phone number."""
     ChangePassword: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.ChangePasswordRequest, _accounts_pb2.ChangePasswordResponse]
     """Changes the caller's password, and revokes all other tokens of the account."""
     GetUsers: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.GetUsersRequest, _accounts_pb2.GetUsersResponse]
@@ -193,6 +193,8 @@ class AccountsStub:
     """Replaces the organization's name and logo. Everybody who can reach the server sees them."""
     SetLinks: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetLinksRequest, _accounts_pb2.SetLinksResponse]
     """Replaces the addresses that calls and ticket numbers lead to. No node fetches them."""
+    SetLinkPreviews: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetLinkPreviewsRequest, _accounts_pb2.SetLinkPreviewsResponse]
+    """Turns the previews of outside links on or off. While they are on, nodes fetch the public pages that members name."""
     SetRetentionPolicy: _grpc.UnaryUnaryMultiCallable[_accounts_pb2.SetRetentionPolicyRequest, _accounts_pb2.RetentionPolicyResponse]
     """Sets after how long messages and their files are deleted, in all conversations of each kind. A channel's own
     shorter limit still applies. An age that deletes less takes effect at once, and one that deletes more only after
@@ -286,7 +288,7 @@ class AccountsAsyncStub(AccountsStub):
     WhoAmI: _aio.UnaryUnaryMultiCallable[_accounts_pb2.WhoAmIRequest, _accounts_pb2.UserResponse]  # type: ignore[assignment]
     """Describes the caller, with or without an account."""
     SetProfile: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetProfileRequest, _accounts_pb2.UserResponse]  # type: ignore[assignment]
-    """Changes the caller's display name."""
+    """Changes the caller's display name, title, pronouns or phone number."""
     ChangePassword: _aio.UnaryUnaryMultiCallable[_accounts_pb2.ChangePasswordRequest, _accounts_pb2.ChangePasswordResponse]  # type: ignore[assignment]
     """Changes the caller's password, and revokes all other tokens of the account."""
     GetUsers: _aio.UnaryUnaryMultiCallable[_accounts_pb2.GetUsersRequest, _accounts_pb2.GetUsersResponse]  # type: ignore[assignment]
@@ -426,6 +428,8 @@ class AccountsAsyncStub(AccountsStub):
     """Replaces the organization's name and logo. Everybody who can reach the server sees them."""
     SetLinks: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetLinksRequest, _accounts_pb2.SetLinksResponse]  # type: ignore[assignment]
     """Replaces the addresses that calls and ticket numbers lead to. No node fetches them."""
+    SetLinkPreviews: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetLinkPreviewsRequest, _accounts_pb2.SetLinkPreviewsResponse]  # type: ignore[assignment]
+    """Turns the previews of outside links on or off. While they are on, nodes fetch the public pages that members name."""
     SetRetentionPolicy: _aio.UnaryUnaryMultiCallable[_accounts_pb2.SetRetentionPolicyRequest, _accounts_pb2.RetentionPolicyResponse]  # type: ignore[assignment]
     """Sets after how long messages and their files are deleted, in all conversations of each kind. A channel's own
     shorter limit still applies. An age that deletes less takes effect at once, and one that deletes more only after
@@ -546,7 +550,7 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         request: _accounts_pb2.SetProfileRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.UserResponse, _abc.Awaitable[_accounts_pb2.UserResponse]]:
-        """Changes the caller's display name."""
+        """Changes the caller's display name, title, pronouns or phone number."""
 
     @_abc_1.abstractmethod
     def ChangePassword(
@@ -914,6 +918,14 @@ class AccountsServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_accounts_pb2.SetLinksResponse, _abc.Awaitable[_accounts_pb2.SetLinksResponse]]:
         """Replaces the addresses that calls and ticket numbers lead to. No node fetches them."""
+
+    @_abc_1.abstractmethod
+    def SetLinkPreviews(
+        self,
+        request: _accounts_pb2.SetLinkPreviewsRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_accounts_pb2.SetLinkPreviewsResponse, _abc.Awaitable[_accounts_pb2.SetLinkPreviewsResponse]]:
+        """Turns the previews of outside links on or off. While they are on, nodes fetch the public pages that members name."""
 
     @_abc_1.abstractmethod
     def SetRetentionPolicy(

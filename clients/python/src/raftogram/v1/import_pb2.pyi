@@ -420,6 +420,7 @@ class ImportedMessage(_message.Message):
     REACTIONS_FIELD_NUMBER: _builtins.int
     IS_PINNED_FIELD_NUMBER: _builtins.int
     METADATA_FIELD_NUMBER: _builtins.int
+    LINK_PREVIEWS_FIELD_NUMBER: _builtins.int
     source_key: _builtins.str
     author_id: _builtins.str
     """An account's id. For an integration without one, its name, which readers show as it is: 1 to 256 bytes."""
@@ -452,6 +453,10 @@ class ImportedMessage(_message.Message):
     def metadata(self) -> _containers.ScalarMap[_builtins.str, _builtins.str]:
         """as in SendMessage"""
 
+    @_builtins.property
+    def link_previews(self) -> _containers.RepeatedCompositeFieldContainer[_messaging_pb2.LinkPreview]:
+        """As in SendMessage, also while previews are off. One whose URL is not in the text is dropped."""
+
     def __init__(
         self,
         *,
@@ -466,10 +471,11 @@ class ImportedMessage(_message.Message):
         reactions: _abc.Iterable[Global___ImportedReaction] | None = ...,
         is_pinned: _builtins.bool = ...,
         metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
+        link_previews: _abc.Iterable[_messaging_pb2.LinkPreview] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["mentioned", b"mentioned"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["also_in_channel", b"also_in_channel", "author_id", b"author_id", "file_ids", b"file_ids", "is_pinned", b"is_pinned", "mentioned", b"mentioned", "metadata", b"metadata", "parent_key", b"parent_key", "payload", b"payload", "reactions", b"reactions", "source_key", b"source_key", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["also_in_channel", b"also_in_channel", "author_id", b"author_id", "file_ids", b"file_ids", "is_pinned", b"is_pinned", "link_previews", b"link_previews", "mentioned", b"mentioned", "metadata", b"metadata", "parent_key", b"parent_key", "payload", b"payload", "reactions", b"reactions", "source_key", b"source_key", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

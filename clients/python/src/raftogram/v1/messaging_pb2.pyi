@@ -175,6 +175,7 @@ class SendMessageRequest(_message.Message):
     REPLACED_SEQUENCE_FIELD_NUMBER: _builtins.int
     ERASES_EARLIER_FIELD_NUMBER: _builtins.int
     METADATA_FIELD_NUMBER: _builtins.int
+    LINK_PREVIEWS_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     author_id: _builtins.str
     """empty: the caller"""
@@ -223,6 +224,10 @@ class SendMessageRequest(_message.Message):
         earlier one.
         """
 
+    @_builtins.property
+    def link_previews(self) -> _containers.RepeatedCompositeFieldContainer[Global___LinkPreview]:
+        """Of a MESSAGE or EDIT: at most 3, each for a URL in the text. An EDIT replaces them all."""
+
     def __init__(
         self,
         *,
@@ -244,14 +249,98 @@ class SendMessageRequest(_message.Message):
         replaced_sequence: _builtins.int = ...,
         erases_earlier: _builtins.bool = ...,
         metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
+        link_previews: _abc.Iterable[Global___LinkPreview] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["mentioned", b"mentioned"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "also_in_channel", b"also_in_channel", "author_id", b"author_id", "buttons", b"buttons", "channel_id", b"channel_id", "client_message_id", b"client_message_id", "erases_earlier", b"erases_earlier", "file_ids", b"file_ids", "in_thread", b"in_thread", "is_streaming", b"is_streaming", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "metadata", b"metadata", "payload", b"payload", "replaced_sequence", b"replaced_sequence", "target_sequence", b"target_sequence"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "also_in_channel", b"also_in_channel", "author_id", b"author_id", "buttons", b"buttons", "channel_id", b"channel_id", "client_message_id", b"client_message_id", "erases_earlier", b"erases_earlier", "file_ids", b"file_ids", "in_thread", b"in_thread", "is_streaming", b"is_streaming", "kind", b"kind", "layout", b"layout", "link_previews", b"link_previews", "mentioned", b"mentioned", "metadata", b"metadata", "payload", b"payload", "replaced_sequence", b"replaced_sequence", "target_sequence", b"target_sequence"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___SendMessageRequest: _TypeAlias = SendMessageRequest  # noqa: Y015
+
+@_typing.final
+class LinkPreview(_message.Message):
+    """The card of a link. Its sender provides it, so show the host of `url` with it."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    URL_FIELD_NUMBER: _builtins.int
+    TITLE_FIELD_NUMBER: _builtins.int
+    DESCRIPTION_FIELD_NUMBER: _builtins.int
+    SITE_NAME_FIELD_NUMBER: _builtins.int
+    IMAGE_FIELD_NUMBER: _builtins.int
+    HAS_IMAGE_FIELD_NUMBER: _builtins.int
+    url: _builtins.str
+    """as in the message's text"""
+    title: _builtins.str
+    """at most 300 bytes"""
+    description: _builtins.str
+    """at most 500 bytes"""
+    site_name: _builtins.str
+    """at most 100 bytes"""
+    image: _builtins.bytes
+    """as the image of SetAvatar, of at most 64 KiB; empty: none"""
+    has_image: _builtins.bool
+    def __init__(
+        self,
+        *,
+        url: _builtins.str = ...,
+        title: _builtins.str = ...,
+        description: _builtins.str = ...,
+        site_name: _builtins.str = ...,
+        image: _builtins.bytes = ...,
+        has_image: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["has_image", b"has_image", "omission", b"omission"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["description", b"description", "has_image", b"has_image", "image", b"image", "omission", b"omission", "site_name", b"site_name", "title", b"title", "url", b"url"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    _WhichOneofReturnType_omission: _TypeAlias = _typing.Literal["has_image"]  # noqa: Y015
+    _WhichOneofArgType_omission: _TypeAlias = _typing.Literal["omission", b"omission"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_omission) -> _WhichOneofReturnType_omission | None: ...
+
+Global___LinkPreview: _TypeAlias = LinkPreview  # noqa: Y015
+
+@_typing.final
+class PreviewLinkRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    URL_FIELD_NUMBER: _builtins.int
+    url: _builtins.str
+    """http:// or https://, at most 2048 bytes"""
+    def __init__(
+        self,
+        *,
+        url: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["url", b"url"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___PreviewLinkRequest: _TypeAlias = PreviewLinkRequest  # noqa: Y015
+
+@_typing.final
+class PreviewLinkResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    PREVIEW_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def preview(self) -> Global___LinkPreview: ...
+    def __init__(
+        self,
+        *,
+        preview: Global___LinkPreview | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["preview", b"preview"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["preview", b"preview"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___PreviewLinkResponse: _TypeAlias = PreviewLinkResponse  # noqa: Y015
 
 @_typing.final
 class Mentioned(_message.Message):
@@ -422,6 +511,7 @@ class ReadHistoryRequest(_message.Message):
     BEFORE_SEQUENCE_FIELD_NUMBER: _builtins.int
     FROM_TIME_UNIX_MS_FIELD_NUMBER: _builtins.int
     SKIP_THREADS_FIELD_NUMBER: _builtins.int
+    WITHOUT_PREVIEW_IMAGES_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     after_sequence: _builtins.int
     """the messages after it; 0: from the oldest"""
@@ -433,6 +523,8 @@ class ReadHistoryRequest(_message.Message):
     """from the first message of this time on"""
     skip_threads: _builtins.bool
     """Leaves out thread-only messages and what targets them. A page then scans at most 50,000 messages."""
+    without_preview_images: _builtins.bool
+    """link previews have `has_image` in place of their image"""
     def __init__(
         self,
         *,
@@ -442,10 +534,11 @@ class ReadHistoryRequest(_message.Message):
         before_sequence: _builtins.int = ...,
         from_time_unix_ms: _builtins.int = ...,
         skip_threads: _builtins.bool = ...,
+        without_preview_images: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_sequence", b"after_sequence", "before_sequence", b"before_sequence", "channel_id", b"channel_id", "from_time_unix_ms", b"from_time_unix_ms", "limit", b"limit", "skip_threads", b"skip_threads"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_sequence", b"after_sequence", "before_sequence", b"before_sequence", "channel_id", b"channel_id", "from_time_unix_ms", b"from_time_unix_ms", "limit", b"limit", "skip_threads", b"skip_threads", "without_preview_images", b"without_preview_images"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -685,6 +778,7 @@ class StoredMessage(_message.Message):
     ABOUT_THREAD_SEQUENCE_FIELD_NUMBER: _builtins.int
     IS_REWRITTEN_FIELD_NUMBER: _builtins.int
     METADATA_FIELD_NUMBER: _builtins.int
+    LINK_PREVIEWS_FIELD_NUMBER: _builtins.int
     sequence: _builtins.int
     author_id: _builtins.str
     payload: _builtins.bytes
@@ -725,6 +819,10 @@ class StoredMessage(_message.Message):
         if it is empty.
         """
 
+    @_builtins.property
+    def link_previews(self) -> _containers.RepeatedCompositeFieldContainer[Global___LinkPreview]:
+        """Of a MESSAGE or EDIT. Those of the latest edit count. JSON leaves the field out if there are none."""
+
     def __init__(
         self,
         *,
@@ -752,10 +850,11 @@ class StoredMessage(_message.Message):
         about_thread_sequence: _builtins.int = ...,
         is_rewritten: _builtins.bool = ...,
         metadata: _abc.Mapping[_builtins.str, _builtins.str] | None = ...,
+        link_previews: _abc.Iterable[Global___LinkPreview] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "cause", b"cause", "decision", b"decision", "form", b"form", "interaction", b"interaction", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_rewritten", b"is_rewritten", "is_stream_end", b"is_stream_end", "is_streaming", b"is_streaming", "is_thread_only", b"is_thread_only", "layout", b"layout", "mentioned", b"mentioned", "origin", b"origin", "place", b"place", "revision", b"revision", "sender", b"sender", "sender_id", b"sender_id", "source", b"source", "streaming", b"streaming", "subject", b"subject", "subject_thread", b"subject_thread", "thread", b"thread", "thread_sequence", b"thread_sequence"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "author_id", b"author_id", "buttons", b"buttons", "cause", b"cause", "client_message_id", b"client_message_id", "decision", b"decision", "files", b"files", "form", b"form", "interaction", b"interaction", "is_deleted", b"is_deleted", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_rewritten", b"is_rewritten", "is_stream_end", b"is_stream_end", "is_streaming", b"is_streaming", "is_thread_only", b"is_thread_only", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "metadata", b"metadata", "origin", b"origin", "payload", b"payload", "place", b"place", "revision", b"revision", "sender", b"sender", "sender_id", b"sender_id", "sequence", b"sequence", "source", b"source", "streaming", b"streaming", "subject", b"subject", "subject_thread", b"subject_thread", "target_sequence", b"target_sequence", "thread", b"thread", "thread_sequence", b"thread_sequence", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "author_id", b"author_id", "buttons", b"buttons", "cause", b"cause", "client_message_id", b"client_message_id", "decision", b"decision", "files", b"files", "form", b"form", "interaction", b"interaction", "is_deleted", b"is_deleted", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_rewritten", b"is_rewritten", "is_stream_end", b"is_stream_end", "is_streaming", b"is_streaming", "is_thread_only", b"is_thread_only", "kind", b"kind", "layout", b"layout", "link_previews", b"link_previews", "mentioned", b"mentioned", "metadata", b"metadata", "origin", b"origin", "payload", b"payload", "place", b"place", "revision", b"revision", "sender", b"sender", "sender_id", b"sender_id", "sequence", b"sequence", "source", b"source", "streaming", b"streaming", "subject", b"subject", "subject_thread", b"subject_thread", "target_sequence", b"target_sequence", "thread", b"thread", "thread_sequence", b"thread_sequence", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_cause: _TypeAlias = _typing.Literal["interaction"]  # noqa: Y015
     _WhichOneofArgType_cause: _TypeAlias = _typing.Literal["cause", b"cause"]  # noqa: Y015
@@ -1205,6 +1304,7 @@ class File(_message.Message):
     CONTENT_TYPE_FIELD_NUMBER: _builtins.int
     SIZE_FIELD_NUMBER: _builtins.int
     SHA256_FIELD_NUMBER: _builtins.int
+    DURATION_MS_FIELD_NUMBER: _builtins.int
     file_id: _builtins.str
     """32 hex digits"""
     name: _builtins.str
@@ -1213,6 +1313,7 @@ class File(_message.Message):
     """in bytes"""
     sha256: _builtins.str
     """hex"""
+    duration_ms: _builtins.int
     def __init__(
         self,
         *,
@@ -1221,12 +1322,15 @@ class File(_message.Message):
         content_type: _builtins.str = ...,
         size: _builtins.int = ...,
         sha256: _builtins.str = ...,
+        duration_ms: _builtins.int = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["duration_ms", b"duration_ms", "recording", b"recording"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["content_type", b"content_type", "file_id", b"file_id", "name", b"name", "sha256", b"sha256", "size", b"size"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["content_type", b"content_type", "duration_ms", b"duration_ms", "file_id", b"file_id", "name", b"name", "recording", b"recording", "sha256", b"sha256", "size", b"size"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType_recording: _TypeAlias = _typing.Literal["duration_ms"]  # noqa: Y015
+    _WhichOneofArgType_recording: _TypeAlias = _typing.Literal["recording", b"recording"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_recording) -> _WhichOneofReturnType_recording | None: ...
 
 Global___File: _TypeAlias = File  # noqa: Y015
 
@@ -1242,6 +1346,7 @@ class UploadFileRequest(_message.Message):
     DATA_FIELD_NUMBER: _builtins.int
     SIZE_FIELD_NUMBER: _builtins.int
     IS_IMPORT_FIELD_NUMBER: _builtins.int
+    DURATION_MS_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     name: _builtins.str
     """1 to 255 bytes of UTF-8, without control characters"""
@@ -1254,6 +1359,8 @@ class UploadFileRequest(_message.Message):
     """For Import.ImportMessages, to a channel that ImportChannel has returned, also a private or archived one. Needs
     `users`. No share or daily allowance limits it; files.quota and files.max_bytes do.
     """
+    duration_ms: _builtins.int
+    """of a voice message; 0: not a recording"""
     def __init__(
         self,
         *,
@@ -1263,10 +1370,11 @@ class UploadFileRequest(_message.Message):
         data: _builtins.bytes = ...,
         size: _builtins.int = ...,
         is_import: _builtins.bool = ...,
+        duration_ms: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "content_type", b"content_type", "data", b"data", "is_import", b"is_import", "name", b"name", "size", b"size"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "content_type", b"content_type", "data", b"data", "duration_ms", b"duration_ms", "is_import", b"is_import", "name", b"name", "size", b"size"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1495,9 +1603,12 @@ class SearchMessagesRequest(_message.Message):
     HAS_FILE_FIELD_NUMBER: _builtins.int
     HAS_LINK_FIELD_NUMBER: _builtins.int
     FILE_TYPE_FIELD_NUMBER: _builtins.int
+    IN_THREAD_FIELD_NUMBER: _builtins.int
+    WITH_USER_ID_FIELD_NUMBER: _builtins.int
+    WITH_COUNT_FIELD_NUMBER: _builtins.int
     query: _builtins.str
-    """Whole words, "a phrase" and `prefix*`, all of which must occur. At most 1 KiB. With author_id, has_file,
-    has_link or file_type it may be empty.
+    """Whole words, "a phrase" and `prefix*`, all of which must occur; `a OR b` means either. At most 1 KiB. With author_id,
+    has_file, has_link, file_type, in_thread or with_user_id it may be empty.
     """
     channel_id: _builtins.str
     """empty: all channels"""
@@ -1521,6 +1632,11 @@ class SearchMessagesRequest(_message.Message):
     """only messages whose text has an http or https URL, or an address that begins with www"""
     file_type: _builtins.str
     """Only messages with such a file: an extension such as `pdf`, or `image`, `video` or `audio`. At most 32 bytes."""
+    in_thread: _builtins.bool
+    """only replies in threads, and the messages that have such replies"""
+    with_user_id: _builtins.str
+    """only the caller's direct channels, and the threads, in which this person takes part"""
+    with_count: _builtins.bool
     def __init__(
         self,
         *,
@@ -1536,10 +1652,13 @@ class SearchMessagesRequest(_message.Message):
         has_file: _builtins.bool = ...,
         has_link: _builtins.bool = ...,
         file_type: _builtins.str = ...,
+        in_thread: _builtins.bool = ...,
+        with_user_id: _builtins.str = ...,
+        with_count: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_unix_ms", b"after_unix_ms", "author_id", b"author_id", "before_unix_ms", b"before_unix_ms", "channel_id", b"channel_id", "excluded", b"excluded", "file_type", b"file_type", "has_file", b"has_file", "has_link", b"has_link", "limit", b"limit", "match_forms", b"match_forms", "page_token", b"page_token", "query", b"query"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_unix_ms", b"after_unix_ms", "author_id", b"author_id", "before_unix_ms", b"before_unix_ms", "channel_id", b"channel_id", "excluded", b"excluded", "file_type", b"file_type", "has_file", b"has_file", "has_link", b"has_link", "in_thread", b"in_thread", "limit", b"limit", "match_forms", b"match_forms", "page_token", b"page_token", "query", b"query", "with_count", b"with_count", "with_user_id", b"with_user_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1588,12 +1707,14 @@ class SearchMessagesResponse(_message.Message):
     IS_PARTIAL_FIELD_NUMBER: _builtins.int
     MATCHED_FORMS_FIELD_NUMBER: _builtins.int
     IS_FILTERED_FIELD_NUMBER: _builtins.int
+    COUNT_FIELD_NUMBER: _builtins.int
     next_page_token: _builtins.str
     """empty: there are no more hits"""
     is_partial: _builtins.bool
     """hits may be missing: the index is behind, or the search ran out of time"""
     matched_forms: _builtins.str
     is_filtered: _builtins.bool
+    count: _builtins.int
     @_builtins.property
     def hits(self) -> _containers.RepeatedCompositeFieldContainer[Global___SearchHit]: ...
     def __init__(
@@ -1604,19 +1725,24 @@ class SearchMessagesResponse(_message.Message):
         is_partial: _builtins.bool = ...,
         matched_forms: _builtins.str = ...,
         is_filtered: _builtins.bool = ...,
+        count: _builtins.int = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["filter", b"filter", "forms", b"forms", "is_filtered", b"is_filtered", "matched_forms", b"matched_forms"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["count", b"count", "filter", b"filter", "forms", b"forms", "is_filtered", b"is_filtered", "matched_forms", b"matched_forms", "total", b"total"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["filter", b"filter", "forms", b"forms", "hits", b"hits", "is_filtered", b"is_filtered", "is_partial", b"is_partial", "matched_forms", b"matched_forms", "next_page_token", b"next_page_token"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["count", b"count", "filter", b"filter", "forms", b"forms", "hits", b"hits", "is_filtered", b"is_filtered", "is_partial", b"is_partial", "matched_forms", b"matched_forms", "next_page_token", b"next_page_token", "total", b"total"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_filter: _TypeAlias = _typing.Literal["is_filtered"]  # noqa: Y015
     _WhichOneofArgType_filter: _TypeAlias = _typing.Literal["filter", b"filter"]  # noqa: Y015
     _WhichOneofReturnType_forms: _TypeAlias = _typing.Literal["matched_forms"]  # noqa: Y015
     _WhichOneofArgType_forms: _TypeAlias = _typing.Literal["forms", b"forms"]  # noqa: Y015
+    _WhichOneofReturnType_total: _TypeAlias = _typing.Literal["count"]  # noqa: Y015
+    _WhichOneofArgType_total: _TypeAlias = _typing.Literal["total", b"total"]  # noqa: Y015
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_filter) -> _WhichOneofReturnType_filter | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_forms) -> _WhichOneofReturnType_forms | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_total) -> _WhichOneofReturnType_total | None: ...
 
 Global___SearchMessagesResponse: _TypeAlias = SearchMessagesResponse  # noqa: Y015
 
@@ -2651,6 +2777,8 @@ class WatchChannelsRequest(_message.Message):
     WITH_HIDDEN_FIELD_NUMBER: _builtins.int
     WITH_PERMISSIONS_FIELD_NUMBER: _builtins.int
     DEFERS_END_USERS_FIELD_NUMBER: _builtins.int
+    WITH_CURSOR_FIELD_NUMBER: _builtins.int
+    CURSOR_FIELD_NUMBER: _builtins.int
     reader_id: _builtins.str
     """empty: the caller; without one, the changes have no `unread`"""
     prefix: _builtins.str
@@ -2667,6 +2795,12 @@ class WatchChannelsRequest(_message.Message):
     """each channel has `permissions`, and is sent again when they change"""
     defers_end_users: _builtins.bool
     """A channel with has_end_users is sent only once it changes. ListConversations has those channels in pages."""
+    with_cursor: _builtins.bool
+    """with joined_only: responses have a `cursor`"""
+    cursor: _builtins.str
+    """The last one of an earlier stream with the same request, from any node. Only what has changed since is then sent.
+    If it cannot be used, every channel is sent, and there is no error.
+    """
     def __init__(
         self,
         *,
@@ -2677,10 +2811,12 @@ class WatchChannelsRequest(_message.Message):
         with_hidden: _builtins.bool = ...,
         with_permissions: _builtins.bool = ...,
         defers_end_users: _builtins.bool = ...,
+        with_cursor: _builtins.bool = ...,
+        cursor: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["badges_only", b"badges_only", "defers_end_users", b"defers_end_users", "joined_only", b"joined_only", "prefix", b"prefix", "reader_id", b"reader_id", "with_hidden", b"with_hidden", "with_permissions", b"with_permissions"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["badges_only", b"badges_only", "cursor", b"cursor", "defers_end_users", b"defers_end_users", "joined_only", b"joined_only", "prefix", b"prefix", "reader_id", b"reader_id", "with_cursor", b"with_cursor", "with_hidden", b"with_hidden", "with_permissions", b"with_permissions"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -2695,10 +2831,12 @@ class ChannelChange(_message.Message):
     IS_GONE_FIELD_NUMBER: _builtins.int
     MOVED_TO_FIELD_NUMBER: _builtins.int
     IS_HIDDEN_FIELD_NUMBER: _builtins.int
+    KEYWORD_SEQUENCE_FIELD_NUMBER: _builtins.int
     is_gone: _builtins.bool
     """it was deleted or trashed, or the reader may no longer read it"""
     moved_to: _builtins.str
     is_hidden: _builtins.bool
+    keyword_sequence: _builtins.int
     @_builtins.property
     def channel(self) -> Global___Channel:
         """with is_gone, only its id"""
@@ -2715,15 +2853,20 @@ class ChannelChange(_message.Message):
         is_gone: _builtins.bool = ...,
         moved_to: _builtins.str = ...,
         is_hidden: _builtins.bool = ...,
+        keyword_sequence: _builtins.int = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "is_hidden", b"is_hidden", "move", b"move", "moved_to", b"moved_to", "unread", b"unread", "visibility", b"visibility"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "is_hidden", b"is_hidden", "keyword", b"keyword", "keyword_sequence", b"keyword_sequence", "move", b"move", "moved_to", b"moved_to", "unread", b"unread", "visibility", b"visibility"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "is_gone", b"is_gone", "is_hidden", b"is_hidden", "move", b"move", "moved_to", b"moved_to", "unread", b"unread", "visibility", b"visibility"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "is_gone", b"is_gone", "is_hidden", b"is_hidden", "keyword", b"keyword", "keyword_sequence", b"keyword_sequence", "move", b"move", "moved_to", b"moved_to", "unread", b"unread", "visibility", b"visibility"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    _WhichOneofReturnType_keyword: _TypeAlias = _typing.Literal["keyword_sequence"]  # noqa: Y015
+    _WhichOneofArgType_keyword: _TypeAlias = _typing.Literal["keyword", b"keyword"]  # noqa: Y015
     _WhichOneofReturnType_move: _TypeAlias = _typing.Literal["moved_to"]  # noqa: Y015
     _WhichOneofArgType_move: _TypeAlias = _typing.Literal["move", b"move"]  # noqa: Y015
     _WhichOneofReturnType_visibility: _TypeAlias = _typing.Literal["is_hidden"]  # noqa: Y015
     _WhichOneofArgType_visibility: _TypeAlias = _typing.Literal["visibility", b"visibility"]  # noqa: Y015
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_keyword) -> _WhichOneofReturnType_keyword | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_move) -> _WhichOneofReturnType_move | None: ...
     @_typing.overload
@@ -2742,14 +2885,19 @@ class WatchChannelsResponse(_message.Message):
     INBOX_UNREAD_FIELD_NUMBER: _builtins.int
     HAS_RETENTION_CHANGED_FIELD_NUMBER: _builtins.int
     HAS_DEFERRED_FIELD_NUMBER: _builtins.int
+    CURSOR_FIELD_NUMBER: _builtins.int
+    RESUMED_FIELD_NUMBER: _builtins.int
     is_complete: _builtins.bool
     """set once: every channel has now been sent"""
     inbox_unread: _builtins.int
     """counted up to 100; a response is also sent when only the inbox has changed"""
     has_retention_changed: _builtins.bool
     has_deferred: _builtins.bool
+    cursor: _builtins.str
     @_builtins.property
     def changes(self) -> _containers.RepeatedCompositeFieldContainer[Global___ChannelChange]: ...
+    @_builtins.property
+    def resumed(self) -> Global___Resumption: ...
     def __init__(
         self,
         *,
@@ -2758,21 +2906,59 @@ class WatchChannelsResponse(_message.Message):
         inbox_unread: _builtins.int = ...,
         has_retention_changed: _builtins.bool = ...,
         has_deferred: _builtins.bool = ...,
+        cursor: _builtins.str = ...,
+        resumed: Global___Resumption | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["deferral", b"deferral", "has_deferred", b"has_deferred", "has_retention_changed", b"has_retention_changed", "policy", b"policy"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["cursor", b"cursor", "deferral", b"deferral", "has_deferred", b"has_deferred", "has_retention_changed", b"has_retention_changed", "policy", b"policy", "position", b"position", "resumed", b"resumed", "resumption", b"resumption"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["changes", b"changes", "deferral", b"deferral", "has_deferred", b"has_deferred", "has_retention_changed", b"has_retention_changed", "inbox_unread", b"inbox_unread", "is_complete", b"is_complete", "policy", b"policy"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["changes", b"changes", "cursor", b"cursor", "deferral", b"deferral", "has_deferred", b"has_deferred", "has_retention_changed", b"has_retention_changed", "inbox_unread", b"inbox_unread", "is_complete", b"is_complete", "policy", b"policy", "position", b"position", "resumed", b"resumed", "resumption", b"resumption"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_deferral: _TypeAlias = _typing.Literal["has_deferred"]  # noqa: Y015
     _WhichOneofArgType_deferral: _TypeAlias = _typing.Literal["deferral", b"deferral"]  # noqa: Y015
     _WhichOneofReturnType_policy: _TypeAlias = _typing.Literal["has_retention_changed"]  # noqa: Y015
     _WhichOneofArgType_policy: _TypeAlias = _typing.Literal["policy", b"policy"]  # noqa: Y015
+    _WhichOneofReturnType_position: _TypeAlias = _typing.Literal["cursor"]  # noqa: Y015
+    _WhichOneofArgType_position: _TypeAlias = _typing.Literal["position", b"position"]  # noqa: Y015
+    _WhichOneofReturnType_resumption: _TypeAlias = _typing.Literal["resumed"]  # noqa: Y015
+    _WhichOneofArgType_resumption: _TypeAlias = _typing.Literal["resumption", b"resumption"]  # noqa: Y015
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_deferral) -> _WhichOneofReturnType_deferral | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_policy) -> _WhichOneofReturnType_policy | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_position) -> _WhichOneofReturnType_position | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_resumption) -> _WhichOneofReturnType_resumption | None: ...
 
 Global___WatchChannelsResponse: _TypeAlias = WatchChannelsResponse  # noqa: Y015
+
+@_typing.final
+class Resumption(_message.Message):
+    """What else may have changed. Each can be set although nothing has."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    HAS_INBOX_CHANGED_FIELD_NUMBER: _builtins.int
+    HAS_REST_CHANGED_FIELD_NUMBER: _builtins.int
+    has_inbox_changed: _builtins.bool
+    """the reader's inbox or followed threads, since the cursor"""
+    has_rest_changed: _builtins.bool
+    """Anything but channels, messages and the inbox, such as accounts, groups or preferences, since the earlier stream
+    began.
+    """
+    def __init__(
+        self,
+        *,
+        has_inbox_changed: _builtins.bool = ...,
+        has_rest_changed: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["has_inbox_changed", b"has_inbox_changed", "has_rest_changed", b"has_rest_changed"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Resumption: _TypeAlias = Resumption  # noqa: Y015
 
 @_typing.final
 class Retention(_message.Message):
@@ -4117,6 +4303,7 @@ class Scheduled(_message.Message):
     SEND_UNIX_MS_FIELD_NUMBER: _builtins.int
     IS_REMINDER_FIELD_NUMBER: _builtins.int
     FAILURE_FIELD_NUMBER: _builtins.int
+    REPEAT_FIELD_NUMBER: _builtins.int
     scheduled_id: _builtins.str
     send_unix_ms: _builtins.int
     is_reminder: _builtins.bool
@@ -4124,6 +4311,8 @@ class Scheduled(_message.Message):
     """empty while it waits; otherwise the reason why it was not sent"""
     @_builtins.property
     def message(self) -> Global___SendMessageRequest: ...
+    @_builtins.property
+    def repeat(self) -> Global___Repeat: ...
     def __init__(
         self,
         *,
@@ -4132,14 +4321,49 @@ class Scheduled(_message.Message):
         send_unix_ms: _builtins.int = ...,
         is_reminder: _builtins.bool = ...,
         failure: _builtins.str = ...,
+        repeat: Global___Repeat | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["message", b"message"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["message", b"message", "repeat", b"repeat", "series", b"series"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["failure", b"failure", "is_reminder", b"is_reminder", "message", b"message", "scheduled_id", b"scheduled_id", "send_unix_ms", b"send_unix_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["failure", b"failure", "is_reminder", b"is_reminder", "message", b"message", "repeat", b"repeat", "scheduled_id", b"scheduled_id", "send_unix_ms", b"send_unix_ms", "series", b"series"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    _WhichOneofReturnType_series: _TypeAlias = _typing.Literal["repeat"]  # noqa: Y015
+    _WhichOneofArgType_series: _TypeAlias = _typing.Literal["series", b"series"]  # noqa: Y015
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_series) -> _WhichOneofReturnType_series | None: ...
+
+Global___Scheduled: _TypeAlias = Scheduled  # noqa: Y015
+
+@_typing.final
+class Repeat(_message.Message):
+    """The days on which a scheduled message is sent again, at the local time of its first send_unix_ms."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    WEEKDAYS_FIELD_NUMBER: _builtins.int
+    DAY_OF_MONTH_FIELD_NUMBER: _builtins.int
+    TIME_ZONE_FIELD_NUMBER: _builtins.int
+    day_of_month: _builtins.int
+    """in place of weekdays: 1 to 31; a shorter month uses its last day"""
+    time_zone: _builtins.str
+    """an IANA name, such as "Europe/Berlin" """
+    @_builtins.property
+    def weekdays(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
+        """1 to 7, for Monday to Sunday"""
+
+    def __init__(
+        self,
+        *,
+        weekdays: _abc.Iterable[_builtins.int] | None = ...,
+        day_of_month: _builtins.int = ...,
+        time_zone: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["day_of_month", b"day_of_month", "time_zone", b"time_zone", "weekdays", b"weekdays"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
-Global___Scheduled: _TypeAlias = Scheduled  # noqa: Y015
+Global___Repeat: _TypeAlias = Repeat  # noqa: Y015
 
 @_typing.final
 class ScheduleMessageRequest(_message.Message):
@@ -4149,6 +4373,7 @@ class ScheduleMessageRequest(_message.Message):
     SEND_UNIX_MS_FIELD_NUMBER: _builtins.int
     IS_REMINDER_FIELD_NUMBER: _builtins.int
     REPLACES_SCHEDULED_ID_FIELD_NUMBER: _builtins.int
+    REPEAT_FIELD_NUMBER: _builtins.int
     send_unix_ms: _builtins.int
     """in the future, and within a year"""
     is_reminder: _builtins.bool
@@ -4159,6 +4384,10 @@ class ScheduleMessageRequest(_message.Message):
     def message(self) -> Global___SendMessageRequest:
         """Required: a MESSAGE. If its client_message_id is repeated, the first result is returned, also after sending."""
 
+    @_builtins.property
+    def repeat(self) -> Global___Repeat:
+        """absent: once. A repeating message has no files."""
+
     def __init__(
         self,
         *,
@@ -4166,10 +4395,11 @@ class ScheduleMessageRequest(_message.Message):
         send_unix_ms: _builtins.int = ...,
         is_reminder: _builtins.bool = ...,
         replaces_scheduled_id: _builtins.str = ...,
+        repeat: Global___Repeat | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["message", b"message"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["message", b"message", "repeat", b"repeat"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["is_reminder", b"is_reminder", "message", b"message", "replaces_scheduled_id", b"replaces_scheduled_id", "send_unix_ms", b"send_unix_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["is_reminder", b"is_reminder", "message", b"message", "repeat", b"repeat", "replaces_scheduled_id", b"replaces_scheduled_id", "send_unix_ms", b"send_unix_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

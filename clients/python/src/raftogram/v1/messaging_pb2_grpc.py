@@ -321,6 +321,11 @@ class MessengerStub(object):
                 request_serializer=raftogram_dot_v1_dot_messaging__pb2.CancelScheduledRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_messaging__pb2.CancelScheduledResponse.FromString,
                 )
+        self.PreviewLink = channel.unary_unary(
+                '/raftogram.v1.Messenger/PreviewLink',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.PreviewLinkRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.PreviewLinkResponse.FromString,
+                )
         self.SetEmoji = channel.unary_unary(
                 '/raftogram.v1.Messenger/SetEmoji',
                 request_serializer=raftogram_dot_v1_dot_messaging__pb2.SetEmojiRequest.SerializeToString,
@@ -781,7 +786,7 @@ class MessengerServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def ScheduleMessage(self, request, context):
-        """Stores a message or a reminder, which the cluster sends once, at its time. An account may have 100.
+        """Stores a message or a reminder, which the cluster sends at its time, or repeatedly. An account may have 100.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -796,6 +801,14 @@ class MessengerServicer(object):
 
     def CancelScheduled(self, request, context):
         """Removes one of the caller's scheduled messages. Fails with NOT_FOUND once it is sent.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def PreviewLink(self, request, context):
+        """Fetches a public web page, and returns a card for a message's `link_previews`. An admin must have allowed that with
+        SetLinkPreviews.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -1126,6 +1139,11 @@ def add_MessengerServicer_to_server(servicer, server):
                     servicer.CancelScheduled,
                     request_deserializer=raftogram_dot_v1_dot_messaging__pb2.CancelScheduledRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_messaging__pb2.CancelScheduledResponse.SerializeToString,
+            ),
+            'PreviewLink': grpc.unary_unary_rpc_method_handler(
+                    servicer.PreviewLink,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.PreviewLinkRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.PreviewLinkResponse.SerializeToString,
             ),
             'SetEmoji': grpc.unary_unary_rpc_method_handler(
                     servicer.SetEmoji,
@@ -2169,6 +2187,23 @@ class Messenger(object):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/CancelScheduled',
             raftogram_dot_v1_dot_messaging__pb2.CancelScheduledRequest.SerializeToString,
             raftogram_dot_v1_dot_messaging__pb2.CancelScheduledResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def PreviewLink(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/PreviewLink',
+            raftogram_dot_v1_dot_messaging__pb2.PreviewLinkRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.PreviewLinkResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

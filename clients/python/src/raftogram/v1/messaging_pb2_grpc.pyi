@@ -211,11 +211,15 @@ class MessengerStub:
     GetInteraction: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.GetInteractionRequest, _messaging_pb2.GetInteractionResponse]
     """Says whether the bot has acknowledged one of the caller's commands or presses."""
     ScheduleMessage: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ScheduleMessageRequest, _messaging_pb2.ScheduleMessageResponse]
-    """Stores a message or a reminder, which the cluster sends once, at its time. An account may have 100."""
+    """Stores a message or a reminder, which the cluster sends at its time, or repeatedly. An account may have 100."""
     ListScheduled: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ListScheduledRequest, _messaging_pb2.ListScheduledResponse]
     """Lists the caller's scheduled messages and reminders, also those that have failed."""
     CancelScheduled: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.CancelScheduledRequest, _messaging_pb2.CancelScheduledResponse]
     """Removes one of the caller's scheduled messages. Fails with NOT_FOUND once it is sent."""
+    PreviewLink: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.PreviewLinkRequest, _messaging_pb2.PreviewLinkResponse]
+    """Fetches a public web page, and returns a card for a message's `link_previews`. An admin must have allowed that with
+    SetLinkPreviews.
+    """
     SetEmoji: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.SetEmojiRequest, _messaging_pb2.SetEmojiResponse]
     """Adds a custom emoji, or another name for one. Guests cannot."""
     DeleteEmoji: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.DeleteEmojiRequest, _messaging_pb2.DeleteEmojiResponse]
@@ -406,11 +410,15 @@ class MessengerAsyncStub(MessengerStub):
     GetInteraction: _aio.UnaryUnaryMultiCallable[_messaging_pb2.GetInteractionRequest, _messaging_pb2.GetInteractionResponse]  # type: ignore[assignment]
     """Says whether the bot has acknowledged one of the caller's commands or presses."""
     ScheduleMessage: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ScheduleMessageRequest, _messaging_pb2.ScheduleMessageResponse]  # type: ignore[assignment]
-    """Stores a message or a reminder, which the cluster sends once, at its time. An account may have 100."""
+    """Stores a message or a reminder, which the cluster sends at its time, or repeatedly. An account may have 100."""
     ListScheduled: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ListScheduledRequest, _messaging_pb2.ListScheduledResponse]  # type: ignore[assignment]
     """Lists the caller's scheduled messages and reminders, also those that have failed."""
     CancelScheduled: _aio.UnaryUnaryMultiCallable[_messaging_pb2.CancelScheduledRequest, _messaging_pb2.CancelScheduledResponse]  # type: ignore[assignment]
     """Removes one of the caller's scheduled messages. Fails with NOT_FOUND once it is sent."""
+    PreviewLink: _aio.UnaryUnaryMultiCallable[_messaging_pb2.PreviewLinkRequest, _messaging_pb2.PreviewLinkResponse]  # type: ignore[assignment]
+    """Fetches a public web page, and returns a card for a message's `link_previews`. An admin must have allowed that with
+    SetLinkPreviews.
+    """
     SetEmoji: _aio.UnaryUnaryMultiCallable[_messaging_pb2.SetEmojiRequest, _messaging_pb2.SetEmojiResponse]  # type: ignore[assignment]
     """Adds a custom emoji, or another name for one. Guests cannot."""
     DeleteEmoji: _aio.UnaryUnaryMultiCallable[_messaging_pb2.DeleteEmojiRequest, _messaging_pb2.DeleteEmojiResponse]  # type: ignore[assignment]
@@ -940,7 +948,7 @@ class MessengerServicer(metaclass=_abc_1.ABCMeta):
         request: _messaging_pb2.ScheduleMessageRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_messaging_pb2.ScheduleMessageResponse, _abc.Awaitable[_messaging_pb2.ScheduleMessageResponse]]:
-        """Stores a message or a reminder, which the cluster sends once, at its time. An account may have 100."""
+        """Stores a message or a reminder, which the cluster sends at its time, or repeatedly. An account may have 100."""
 
     @_abc_1.abstractmethod
     def ListScheduled(
@@ -957,6 +965,16 @@ class MessengerServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_messaging_pb2.CancelScheduledResponse, _abc.Awaitable[_messaging_pb2.CancelScheduledResponse]]:
         """Removes one of the caller's scheduled messages. Fails with NOT_FOUND once it is sent."""
+
+    @_abc_1.abstractmethod
+    def PreviewLink(
+        self,
+        request: _messaging_pb2.PreviewLinkRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.PreviewLinkResponse, _abc.Awaitable[_messaging_pb2.PreviewLinkResponse]]:
+        """Fetches a public web page, and returns a card for a message's `link_previews`. An admin must have allowed that with
+        SetLinkPreviews.
+        """
 
     @_abc_1.abstractmethod
     def SetEmoji(
