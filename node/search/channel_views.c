@@ -16,9 +16,9 @@ int channel_views_init(struct channel_views *views, struct channels *channels,
                                     .count = channels->count,
                                     .last_public = channels->last_public};
     pthread_mutex_unlock(&channels->lock);
-    views->by_ordinal =
-        (const struct view **)arena_array(&views->memory, views->count + 1, sizeof(struct view *));
-    return views->by_ordinal != NULL ? 0 : ERR_NOMEM;
+    views->pages = (struct view_page **)arena_array(
+        &views->memory, views->count / VIEWS_PER_PAGE + 1, sizeof(struct view_page *));
+    return views->pages != NULL ? 0 : ERR_NOMEM;
 }
 
 void channel_views_finish(struct channel_views *views)
@@ -26,17 +26,26 @@ void channel_views_finish(struct channel_views *views)
     arena_finish(&views->memory);
 }
 
+static const struct view **slot_of(struct channel_views *views, uint64_t ordinal)
+{
+    struct view_page **page = &views->pages[ordinal / VIEWS_PER_PAGE];
+    if (*page == NULL) {
+        *page = ARENA_NEW(&views->memory, struct view_page);
+    }
+    return &(*page)->views[ordinal % VIEWS_PER_PAGE];
+}
+
 /* Accepts NULL. */
 static int look_up(struct channel_views *views, const struct indexed_channel *channel)
 {
     if (channel == NULL || channel->ordinal >= views->count ||
-        views->by_ordinal[channel->ordinal] != NULL) {
+        *slot_of(views, channel->ordinal) != NULL) {
         return 0;
     }
     const struct bytes id = bytes_of_text(channel->id);
     struct channel_info info;
     const int rc = views->request->find_channel(views->request->context, id, &info);
-    views->by_ordinal[channel->ordinal] = &unreadable;
+    *slot_of(views, channel->ordinal) = &unreadable;
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
@@ -44,7 +53,7 @@ static int look_up(struct channel_views *views, const struct indexed_channel *ch
     *view = (struct view){views->readable, channel->ordinal, info.first_sequence,
                           channel_key_of(&info), info.is_member && info.is_direct};
     view->key.id = id;
-    views->by_ordinal[channel->ordinal] = views->readable = view;
+    *slot_of(views, channel->ordinal) = views->readable = view;
     views->readable_count++;
     return 0;
 }
@@ -54,7 +63,8 @@ int channel_views_find(struct channel_views *views, uint64_t ordinal, const stru
     if (ordinal >= views->count) {
         return ERR_NOT_FOUND;
     }
-    if (views->by_ordinal[ordinal] == NULL) {
+    const struct view **slot = slot_of(views, ordinal);
+    if (*slot == NULL) {
         pthread_mutex_lock(&views->channels->lock);
         const struct indexed_channel *channel = channels_at(views->channels, ordinal);
         pthread_mutex_unlock(&views->channels->lock);
@@ -63,7 +73,7 @@ int channel_views_find(struct channel_views *views, uint64_t ordinal, const stru
             return rc;
         }
     }
-    *out = views->by_ordinal[ordinal];
+    *out = *slot;
     return *out == NULL || *out == &unreadable ? ERR_NOT_FOUND : 0;
 }
 

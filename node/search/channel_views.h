@@ -20,11 +20,18 @@ static inline bool view_shows(const struct view *view, uint64_t sequence)
     return sequence >= view->first_sequence && (view->key.end == 0 || sequence < view->key.end);
 }
 
+#define VIEWS_PER_PAGE 64
+
+/* A search meets few of the channels, so it allocates only their pages. */
+struct view_page {
+    const struct view *views[VIEWS_PER_PAGE]; /* NULL: not looked up */
+};
+
 struct channel_views {
     struct channels *channels;
     const struct search_request *request;
-    const struct view **by_ordinal; /* NULL: not looked up */
-    size_t count;                   /* of the channels, when the search began */
+    struct view_page **pages; /* by ordinal */
+    size_t count;             /* of the channels, when the search began */
     const struct indexed_channel *last_public;
     struct view *readable; /* a list of those found so far */
     size_t readable_count;

@@ -4,44 +4,41 @@
 #include "base/errors.h"
 #include "search/words.h"
 
-static bool next_clause(struct bytes *rest, struct bytes *clause)
+/* One expression in one segment. */
+struct matching {
+    struct postings_cursor *cursor;
+    struct segment segment;
+    size_t word_count;
+    struct expression_scratch *scratch;
+};
+
+/* Takes what precedes the next separator but a leading one. */
+static bool next_part(struct bytes *rest, char separator, struct bytes *part)
 {
     if (rest->size == 0) {
         return false;
     }
     const char *start = rest->data;
-    const char *end = memchr(start + 1, EXPRESSION_CLAUSE, rest->size - 1);
-    *clause = (struct bytes){start, end != NULL ? (size_t)(end - start) : rest->size};
-    *rest = (struct bytes){start + clause->size, rest->size - clause->size};
+    const char *end = memchr(start + 1, separator, rest->size - 1);
+    *part = (struct bytes){start, end != NULL ? (size_t)(end - start) : rest->size};
+    *rest = (struct bytes){start + part->size, rest->size - part->size};
     return true;
 }
 
-/* (a and b) or (c and d) implies (a or c) and (b or d). The shorter side repeats its last clause,
- * so the limit keeps a term from being looked up often. */
 void expression_join(struct buf *expression, size_t first, size_t second)
 {
-    enum { CLAUSES_MAX = 3 };
     if (buf_failed(expression)) {
         return;
     }
-    SCOPED(buf) joined = {};
-    const bool has_both = first < second && second < expression->size;
-    struct bytes rest[2] = {};
-    struct bytes clauses[2] = {};
-    if (has_both) {
-        rest[0] = (struct bytes){expression->data + first, second - first};
-        rest[1] = (struct bytes){expression->data + second, expression->size - second};
+    if (first == second || second == expression->size) {
+        buf_cut(expression, first);
+        return;
     }
-    for (size_t i = 0; i < CLAUSES_MAX && rest[0].size + rest[1].size > 0; i++) {
-        (void)expression_add_clause(&joined);
-        for (size_t side = 0; side < 2; side++) {
-            (void)next_clause(&rest[side], &clauses[side]);
-            buf_append(&joined, (const char *)clauses[side].data + 1, clauses[side].size - 1);
+    for (size_t at = first + 1; at < expression->size; at++) {
+        if (expression->data[at] == EXPRESSION_CLAUSE) {
+            expression->data[at] = at == second ? EXPRESSION_OR : EXPRESSION_AND;
         }
     }
-    buf_cut(expression, first);
-    buf_append(expression, joined.data, joined.size);
-    expression->failed |= buf_failed(&joined);
 }
 
 static bool next_term(struct bytes *clause, struct bytes *term, bool *is_prefix)
@@ -68,30 +65,68 @@ static int mark_term(struct postings_cursor *cursor, struct segment segment, str
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
-int expression_match(struct bytes expression, struct postings_cursor *cursor,
-                     struct segment segment, struct document_set *scratch, struct document_set *out)
+/* Removes the documents that have none of the terms. Errors: also ERR_NOT_FOUND (none is left). */
+static int keep_terms(const struct matching *matching, struct bytes terms, struct document_set *set)
 {
-    const size_t word_count = (segment.count + 63) / 64;
-    memset(out->words, 0xff, word_count * sizeof(uint64_t));
+    struct document_set *marked = &matching->scratch->terms;
+    const size_t word_count = matching->word_count;
+    memset(marked->words, 0, word_count * sizeof(uint64_t));
+    struct bytes term;
+    for (bool is_prefix = false; next_term(&terms, &term, &is_prefix);) {
+        const int rc = mark_term(matching->cursor, matching->segment, term, is_prefix, marked);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    uint64_t any = 0;
+    for (size_t i = 0; i < word_count; i++) {
+        any |= set->words[i] &= marked->words[i];
+    }
+    return any != 0 ? 0 : ERR_NOT_FOUND;
+}
+
+/* As keep_terms(), for a clause that has alternatives. */
+static int keep_alternatives(const struct matching *matching, struct bytes clause,
+                             struct document_set *set)
+{
+    struct document_set *one = &matching->scratch->alternative;
+    struct document_set *all = &matching->scratch->alternatives;
+    const size_t word_count = matching->word_count;
+    bool has_any = false;
+    memset(all->words, 0, word_count * sizeof(uint64_t));
+    for (struct bytes alternative; next_part(&clause, EXPRESSION_OR, &alternative);) {
+        int rc = 0;
+        memcpy(one->words, set->words, word_count * sizeof(uint64_t));
+        for (struct bytes terms; rc == 0 && next_part(&alternative, EXPRESSION_AND, &terms);) {
+            rc = keep_terms(matching, terms, one);
+        }
+        if (rc != 0 && rc != ERR_NOT_FOUND) {
+            return rc;
+        }
+        for (size_t i = 0; rc == 0 && i < word_count; i++) {
+            all->words[i] |= one->words[i];
+        }
+        has_any |= rc == 0;
+    }
+    memcpy(set->words, all->words, word_count * sizeof(uint64_t));
+    return has_any ? 0 : ERR_NOT_FOUND;
+}
+
+int expression_match(struct bytes expression, struct postings_cursor *cursor,
+                     struct segment segment, struct expression_scratch *scratch,
+                     struct document_set *out)
+{
+    const struct matching matching = {cursor, segment, (segment.count + 63) / 64, scratch};
+    memset(out->words, 0xff, matching.word_count * sizeof(uint64_t));
     if (segment.count % 64 != 0) {
-        out->words[word_count - 1] >>= 64 - segment.count % 64; /* there may be no clause */
+        out->words[matching.word_count - 1] >>=
+            64 - segment.count % 64; /* there may be no clause */
     }
-    for (struct bytes clause; next_clause(&expression, &clause);) {
-        memset(scratch->words, 0, word_count * sizeof(uint64_t));
-        struct bytes term;
-        for (bool is_prefix = false; next_term(&clause, &term, &is_prefix);) {
-            const int rc = mark_term(cursor, segment, term, is_prefix, scratch);
-            if (rc != 0) {
-                return rc;
-            }
-        }
-        uint64_t any = 0;
-        for (size_t i = 0; i < word_count; i++) {
-            any |= out->words[i] &= scratch->words[i];
-        }
-        if (any == 0) {
-            return ERR_NOT_FOUND;
-        }
+    int rc = 0;
+    for (struct bytes clause; rc == 0 && next_part(&expression, EXPRESSION_CLAUSE, &clause);) {
+        rc = memchr(clause.data, EXPRESSION_OR, clause.size) != NULL
+                 ? keep_alternatives(&matching, clause, out)
+                 : keep_terms(&matching, clause, out);
     }
-    return 0;
+    return rc;
 }

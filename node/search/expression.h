@@ -1,12 +1,15 @@
 /* What a search asks of the index: clauses that must all hold, each a list of terms of which one
  * must occur. As text, a clause begins with a line feed, and each term ends with a space. A term
- * that ends with `*` is a prefix. Terms have none of these characters otherwise. */
+ * that ends with `*` is a prefix. In place of terms, a clause may have alternatives, each of which
+ * is a list of such clauses. Terms have none of the characters that separate them. */
 #ifndef RAFTOGRAM_SEARCH_EXPRESSION_H
 #define RAFTOGRAM_SEARCH_EXPRESSION_H
 
 #include "search/postings.h"
 
 #define EXPRESSION_CLAUSE '\n'
+#define EXPRESSION_OR '\r'  /* between the alternatives of a clause */
+#define EXPRESSION_AND '\t' /* between the clauses of an alternative */
 #define EXPRESSION_PREFIX '*'
 
 /* Returns the expression, with a new clause for the terms that are appended. */
@@ -16,8 +19,8 @@ static inline struct buf *expression_add_clause(struct buf *expression)
     return expression;
 }
 
-/* The clauses from `first` to `second`, and those from there to the end, are alternatives. Replaces
- * them with a few clauses that hold if either does, or with none if one of them is empty. */
+/* The clauses from `first` to `second`, and those from there to the end, are alternatives. Joins
+ * them into one clause, or removes both if one is empty. Only the first may be a joined one. */
 void expression_join(struct buf *expression, size_t first, size_t second);
 
 /* A bit for each document of a segment. */
@@ -25,10 +28,16 @@ struct document_set {
     uint64_t words[SHARD_DOCUMENTS_MAX / 64];
 };
 
+struct expression_scratch {
+    struct document_set terms;
+    struct document_set alternative;
+    struct document_set alternatives;
+};
+
 /* Sets the words of `out` that the segment needs to the documents that match.
  * Errors: ERR_NOT_FOUND (there is none), those of database.h. */
 [[nodiscard]] int expression_match(struct bytes expression, struct postings_cursor *cursor,
-                                   struct segment segment, struct document_set *scratch,
+                                   struct segment segment, struct expression_scratch *scratch,
                                    struct document_set *out);
 
 #endif

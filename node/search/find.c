@@ -302,8 +302,12 @@ static bool passes_filters(const struct search_request *request, const struct co
 static int check(struct finding *finding, const struct candidate *candidate, struct content *out)
 {
     finding->reads++;
-    int rc = content_read(finding->search->options.chat, &candidate->view->key,
-                          candidate->place.sequence, out);
+    const uint64_t sequence = candidate->place.sequence;
+    /* First, since the index has not helped with it, and so it rules out the most. */
+    int rc = threads_check(&finding->threads, candidate->view, sequence, &finding->read_bytes);
+    if (rc == 0) {
+        rc = content_read(finding->search->options.chat, &candidate->view->key, sequence, out);
+    }
     if (rc != 0) {
         return rc;
     }
@@ -318,9 +322,6 @@ static int check(struct finding *finding, const struct candidate *candidate, str
         rc = query_check(&finding->query, out, &finding->read_bytes);
     }
     rc = rc == 0 ? query_check_absent(&finding->excluded, out, &finding->read_bytes) : rc;
-    if (rc == 0) {
-        rc = threads_check(&finding->threads, candidate->view, out->original, &finding->read_bytes);
-    }
     if (rc != 0) {
         content_finish(out);
     }

@@ -13,7 +13,7 @@ struct scanner {
     struct segments segments;
     struct postings_cursor cursor;
     struct document_set found;
-    struct document_set scratch;
+    struct expression_scratch scratch;
     /* The row at which `block` stands. */
     int64_t block_id;
     struct bytes block_data;

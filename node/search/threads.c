@@ -89,8 +89,8 @@ static int find_facts(struct threads *threads, const struct view *view, uint64_t
     return rc;
 }
 
-int threads_check(struct threads *threads, const struct view *view, const struct message *message,
-                  size_t *cost_bytes)
+static int check_message(struct threads *threads, const struct view *view,
+                         const struct message *message, size_t *cost_bytes)
 {
     const struct search_request *request = threads->request;
     struct thread_facts direct = {0};
@@ -109,4 +109,21 @@ int threads_check(struct threads *threads, const struct view *view, const struct
         return rc;
     }
     return (needs_person ? thread.has_person : thread.has_replies) ? 0 : ERR_NOT_FOUND;
+}
+
+int threads_check(struct threads *threads, const struct view *view, uint64_t sequence,
+                  size_t *cost_bytes)
+{
+    if (!threads->request->in_thread && threads->request->with_user_id.size == 0) {
+        return 0;
+    }
+    struct message *message = NULL;
+    int rc = content_read_original(threads->chat, &view->key, sequence, &message);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = check_message(threads, view, message, cost_bytes);
+    *cost_bytes += rc != 0 ? message_page_bytes(message) : 0;
+    message_unref(message);
+    return rc;
 }

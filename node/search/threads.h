@@ -20,9 +20,10 @@ struct threads {
     } cache[THREADS_CACHED];
 };
 
-/* Checks the request's in_thread and with_user_id. Adds what it has read to `*cost_bytes`.
+/* Checks the request's in_thread and with_user_id. Adds what it has read to `*cost_bytes`, but
+ * not a message that passes, which the caller goes on to read with its edits.
  * Errors: ERR_NOT_FOUND (the message does not pass), ERR_NOMEM, those of the store. */
-[[nodiscard]] int threads_check(struct threads *threads, const struct view *view,
-                                const struct message *message, size_t *cost_bytes);
+[[nodiscard]] int threads_check(struct threads *threads, const struct view *view, uint64_t sequence,
+                                size_t *cost_bytes);
 
 #endif

@@ -123,6 +123,18 @@ static void test_a_phrase_reads_no_message_that_only_has_its_words(void **state)
     searching_close(&s);
 }
 
+static void test_alternatives_read_no_message_that_only_mixes_their_words(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", "hot green tea", 1);
+    send_copies(&s, "a", "cold black coffee", 1);
+    send_copies(&s, "a", "hot green coffee, cold black tea", SEARCH_READS_MAX + 1);
+    assert_int_equal(count_hits(&s, "\"hot green tea\" OR \"cold black coffee\""), 2);
+    assert_int_equal(count_hits(&s, "milk OR \"hot green tea\" OR \"cold milk\" hot"), 1);
+    searching_close(&s);
+}
+
 /* Words of every length, runs and symbols, also across the inverter's groups of terms. */
 static void test_any_adjacent_words_are_found_as_a_phrase(void **state)
 {
@@ -852,6 +864,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_budget_ends_a_search_and_its_token_goes_on),
         cmocka_unit_test(test_a_phrase_reads_no_message_that_only_has_its_words),
+        cmocka_unit_test(test_alternatives_read_no_message_that_only_mixes_their_words),
         cmocka_unit_test(test_any_adjacent_words_are_found_as_a_phrase),
         cmocka_unit_test(test_the_order_of_time_returns_while_searches_stay_complete),
         cmocka_unit_test(test_a_restart_discards_an_unfinished_copy),
