@@ -2,21 +2,19 @@
  * index, and must not hold up the readers. */
 #include "base/base64.h"
 #include "base/errors.h"
-#include "base/thread.h"
 #include "base/unconst.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/extras_rows.h"
 #include "search/search.h"
 #include "services/search/search.h"
+#include "services/search/workers.h"
 
 #include <string.h>
-#include <unistd.h>
 
 /* At a time. The places beyond the shared ones go only to a client's first few searches. */
 #define SEARCHES_MAX 256
 #define SHARED_SEARCHES_MAX (2 * CLIENT_SEARCHES_MAX)
 #define RESERVED_CLIENT_SEARCHES 2
-#define SEARCH_PRIORITY 5
 #define SEARCH_WAIT_NS (2 * NS_PER_S) /* for the index */
 #define SEARCH_NS_MAX (10 * NS_PER_S)
 #define TOKEN_VERSION 1
@@ -338,19 +336,11 @@ static void serve(const struct search_job *job)
     }
 }
 
-static atomic_uint *running_count(const struct dispatch *dispatch)
-{
-    return dispatch_state_of(dispatch, &search_service);
-}
-
 static void run_search(void *context)
 {
     const struct search_job job = *(struct search_job *)context; /* the copy outlasts the call */
     struct dispatch *dispatch = job.work->dispatch;
-    (void)pthread_setname_np(pthread_self(), "search");
-    thread_lower_priority(SEARCH_PRIORITY);
     serve(&job);
-    atomic_fetch_sub(running_count(dispatch), 1);
     clients_leave(dispatch->clients, job.client, CLIENT_SEARCH);
 }
 
@@ -361,13 +351,8 @@ static bool start_thread(struct work *work, struct client *client)
     *job = (struct search_job){work, client};
     const bool has_few =
         clients_count(dispatch->clients, client, CLIENT_SEARCH) <= RESERVED_CLIENT_SEARCHES;
-    const unsigned limit = has_few ? SEARCHES_MAX : SHARED_SEARCHES_MAX;
-    if (atomic_fetch_add(running_count(dispatch), 1) >= limit ||
-        dispatch_run_apart(dispatch, run_search, job) != 0) {
-        atomic_fetch_sub(running_count(dispatch), 1);
-        return false;
-    }
-    return true;
+    return search_workers_run(dispatch_state_of(dispatch, &search_service),
+                              has_few ? SEARCHES_MAX : SHARED_SEARCHES_MAX, run_search, job) == 0;
 }
 
 static void search_read(struct work *work)
