@@ -7,6 +7,7 @@ import json
 import pathlib
 import random
 import re
+import statistics
 import sys
 import time
 import zipfile
@@ -222,10 +223,13 @@ def compare(section: goals.Section, export: pathlib.Path, client: Client, own_cl
                 for _ in range(section.arguments.rounds)]
 
 
-def against_peers(name: str) -> Comparison:
-    return Comparison("peers", f"{name}, CPU ms, to the faster peer",
-                      lambda run: (min(run[name]["Tantivy"], run[name]["PostgreSQL"]), run[name]["own"]), 0.5,
-                      allowance=1)
+def against_peers(text: str, names: list[str], goal: float) -> Comparison:
+    def means(run: Result) -> tuple[float, float]:
+        peer = [min(run[name]["Tantivy"], run[name]["PostgreSQL"]) for name in names]
+        return statistics.geometric_mean(peer), statistics.geometric_mean(run[name]["own"] for name in names)
+
+    return Comparison("peers", f"{text}, CPU ms, to the faster peer", means, goal)
 
 
-LINES = [against_peers(name) for name in [*QUERIES, DRAWN]]
+KINDS = [*QUERIES, DRAWN]
+LINES = [*(against_peers(name, [name], 1.5) for name in KINDS), against_peers("their geometric mean", KINDS, 0.5)]
