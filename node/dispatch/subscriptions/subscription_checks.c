@@ -222,8 +222,8 @@ static void check_caller(struct dispatch_subscription *subscription)
         }
         subscription_end(subscription, &status);
     } else {
-        if (subscription->is_watcher) {
-            watch_renew(subscription->watch, &caller);
+        if (subscription->is_watcher && watch_renew(subscription->watch, &caller)) {
+            watch_resume_renew(subscription->watch);
         }
         if (caller.principal != NULL && caller.principal->expires_ms != PRINCIPAL_NEVER &&
             access_is_on(subscription->reader->dispatch)) {

@@ -91,6 +91,7 @@ static int place_watcher(struct dispatch_subscription *subscription,
                          const struct dispatch_caller *caller)
 {
     watch_open(subscription, caller);
+    watch_resume_open(subscription->watch);
     if (subscription->watch->lister.is_privileged) {
         trail_note_privilege(subscription->reader->dispatch, caller,
                              subscription_method(subscription), (struct bytes){0});

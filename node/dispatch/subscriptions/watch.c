@@ -594,7 +594,6 @@ void watch_open(struct dispatch_subscription *subscription, const struct dispatc
     watch->inbox.is_stale = watch_reader_id(watch)[0] != '\0' && !watch->lister.is_personal;
     file(watch);
     subscription->watch = watch;
-    watch_resume_open(watch);
 }
 
 static bool have_same_rights(const struct channel_lister *a, const struct channel_lister *b)
@@ -632,20 +631,19 @@ static void renew_guest(struct watch *watch, struct channel_lister *now)
     channel_lister_close(&before);
 }
 
-void watch_renew(struct watch *watch, const struct dispatch_caller *caller)
+bool watch_renew(struct watch *watch, const struct dispatch_caller *caller)
 {
     struct channel_lister now;
     open_lister(watch, caller, &now);
     if (have_same_rights(&watch->lister, &now)) {
         channel_lister_close(&now);
-        return;
+        return false;
     }
     if (watch->phase != WATCH_FORMER && principal_is_guest(watch->lister.view.principal) &&
         principal_is_guest(now.view.principal) && watch->lister.is_for_other == now.is_for_other &&
         memcmp(watch->lister.reader, now.reader, sizeof(now.reader)) == 0) {
         renew_guest(watch, &now);
-        watch_resume_renew(watch);
-        return;
+        return true;
     }
     if (watch->phase == WATCH_FORMER) {
         channel_lister_close(&watch->lister); /* nothing was sent with it */
@@ -654,12 +652,12 @@ void watch_renew(struct watch *watch, const struct dispatch_caller *caller)
         watch->former_index = chat_applied(watch->subscription->reader->dispatch->chat);
     }
     watch->lister = now;
-    watch_resume_renew(watch);
     file(watch);
     watch->phase = WATCH_FORMER;
     buf_finish(&watch->cursor);
     note_inbox(watch, NEWS_INBOX);
     watch_make_due(watch);
+    return true;
 }
 
 void watch_close(struct watch *watch)

@@ -169,8 +169,8 @@ void watches_destroy(struct watches *watches);
 
 /* Makes an admitted subscription a watcher. */
 void watch_open(struct dispatch_subscription *subscription, const struct dispatch_caller *caller);
-/* After a check of the caller: its rights may have changed. */
-void watch_renew(struct watch *watch, const struct dispatch_caller *caller);
+/* After a check of the caller. Returns whether its rights have changed. */
+bool watch_renew(struct watch *watch, const struct dispatch_caller *caller);
 /* Accepts NULL. */
 void watch_close(struct watch *watch);
 /* Takes the news, and makes the watchers ready whose turn has come. */
