@@ -183,7 +183,7 @@ static int run_notifications(struct cluster *cluster, const struct arguments *ar
 const struct verb verb_notifications = {
     .name = "notifications",
     .synopsis = "[show|mail|hours|always|keywords]",
-    .summary = "Shows or sets your hours, keywords and notification mail",
+    .summary = "Shows or sets your hours, keywords and mail",
     .help = "  show                        prints your settings; this is the default\n"
             "  mail on|off                 turns mail about missed messages on or off\n"
             "  hours ZONE DAYS=FROM-TO...  allows push, sounds and mail only in these hours\n"

@@ -87,8 +87,7 @@ static int run_search(struct cluster *cluster, const struct arguments *arguments
                             field_of_text(arguments->file_type)[0] != '\0';
     if (arguments->operand_count == 0 && !has_filter) {
         complain("search needs a word, -author, -has-file, -has-link or -file-type, or else "
-                 "-in-thread or "
-                 "-with-user");
+                 "-in-thread or -with-user");
         return EXIT_USAGE;
     }
     SCOPED(buf) query = {};
@@ -126,7 +125,7 @@ const struct verb verb_search = {
     .name = "search",
     .synopsis = "[WORD...] [-without WORDS] [-match-forms] [-has-file] [-has-link] "
                 "[-file-type TYPE] [-channel C] [-author A] [-since T] [-before T] [-limit N|-all] "
-                "[-page P] [-in-thread] [-with-user USER]",
+                "[-page P]",
     .summary = "Finds messages, newest first",
     .help =
         "  WORD...     all must occur, in the text or in a file's name, in any case and with any\n"

@@ -194,7 +194,7 @@ describe('help teaches', () => {
     for (const [verb, own] of flags) {
       const { text } = await succeed([verb, '-h']);
       // These verbs have flags that only their help names, most of them beside a part.
-      const hasParts = ['app', 'channel', 'channels', 'send', 'dm', 'conversations', 'end-user', 'hook', 'schedule', 'backup', 'login', 'totp', 'user', 'group', 'invite', 'import', 'export', 'retention', 'hold', 'token', 'init'].includes(verb);
+      const hasParts = ['app', 'channel', 'channels', 'send', 'dm', 'conversations', 'end-user', 'hook', 'schedule', 'remind', 'search', 'backup', 'login', 'totp', 'user', 'group', 'invite', 'import', 'export', 'retention', 'hold', 'token', 'init'].includes(verb);
       const usage = hasParts ? text.split('Examples:')[0] : text.split('\n')[0];
       const pattern = hasParts ? /(?<!raftogram)[\s[](-[a-z][a-z\d-]*)/g : /[[|](-[a-z-]+)/g;
       for (const [, flag] of usage.matchAll(pattern)) own.add(flag.slice(1));
