@@ -56,7 +56,7 @@ export function channelReminder({ parts: { attention, channels }, list }, channe
     const { content } = await held('ScheduleMessage', () => addressed(text));
     const request = JSON.stringify([text, unixMs, repeat]);
     if (last.request !== request) last = { request, id: newClientMessageId() };
-    const message = { channelId, authorId: tab.name, text, ...content, clientMessageId: last.id };
+    const message = { channelId, authorId: tab.name, ...content, clientMessageId: last.id };
     await list.store({ message, isReminder: false, repeat }, unixMs);
     return sentences(
       t('Your message will be sent to {channel} on {date}.', {

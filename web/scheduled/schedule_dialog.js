@@ -1,4 +1,5 @@
 // The one dialog that asks for a time, and for a text if that is not in the message box.
+import { t } from '../languages/translate.js';
 import { openDialog } from '../lib/dialog.js';
 import { make } from '../lib/dom.js';
 import { field, form } from '../lib/forms.js';
