@@ -209,7 +209,12 @@ void auth_append_rights(const struct auth_rules *rules, const struct principal *
     }
     const uint64_t bits = guest == NULL ? bits_of(rules, principal) : 0;
     for (size_t i = 0; i < rules->role_count; i++) {
-        for (size_t k = 0; (bits >> i & 1) != 0 && k < rules->roles[i].channel_count; k++) {
+        if ((bits >> i & 1) == 0) {
+            continue;
+        }
+        /* A rule overrides only those of its own role, so the roles must be told apart. */
+        buf_append_u64(out, rules->roles[i].channel_count);
+        for (size_t k = 0; k < rules->roles[i].channel_count; k++) {
             const struct auth_rule *rule = &rules->roles[i].channels[k];
             buf_append_u32(out, rule->rights);
             buf_append_byte(out, rule->is_open);

@@ -7,6 +7,10 @@
 
 #include <string.h>
 
+/* Channels of one reader. They are adopted in a single turn, for which all other watchers wait. A
+ * listing is not limited, because it takes many turns. */
+#define ADOPTED_MAX 4096
+
 /* The client may have this channel, and hears if it is gone. */
 static struct watch_interest *assume_shown(struct watch *watch, struct bytes stored_id)
 {
@@ -33,25 +37,28 @@ static void adopt(struct watch *watch, struct chat *chat, struct bytes ids, bool
     }
 }
 
+/* Errors: ERR_FULL (the reader has too many channels), those of the store. */
 static int adopt_all(struct watch *watch, const struct chat_reader *reader)
 {
     struct chat *chat = watch->subscription->reader->dispatch->chat;
     const struct bytes prefix = bytes_of_text(watch_prefix(watch));
-    SCOPED(buf) ids = {};
-    int rc = chat_list_joined(chat, reader, (struct bytes){0}, prefix, SIZE_MAX, &ids);
+    SCOPED(buf) joined = {};
+    SCOPED(buf) own = {};
+    int rc = chat_list_joined(chat, reader, (struct bytes){0}, prefix, ADOPTED_MAX + 1, &joined);
+    if (rc == 0 && watch->lister.sees_own) {
+        rc = chat_list_private(chat, watch->lister.reader, (struct bytes){0}, prefix,
+                               ADOPTED_MAX + 1, &own);
+    }
     if (rc != 0) {
         return rc;
     }
-    adopt(watch, chat, buf_bytes(&ids), false);
-    buf_reset(&ids);
-    if (watch->lister.sees_own) {
-        rc = chat_list_private(chat, watch->lister.reader, (struct bytes){0}, prefix, SIZE_MAX,
-                               &ids);
+    if (account_list_count(buf_bytes(&joined)) + account_list_count(buf_bytes(&own)) >
+        ADOPTED_MAX) {
+        return ERR_FULL;
     }
-    if (rc == 0) {
-        adopt(watch, chat, buf_bytes(&ids), true);
-    }
-    return rc;
+    adopt(watch, chat, buf_bytes(&joined), false);
+    adopt(watch, chat, buf_bytes(&own), true);
+    return 0;
 }
 
 static bool names_reader(const struct watch *watch, const struct channel_news_item *item)
@@ -169,6 +176,10 @@ int watch_resume_step(struct watch *watch, const struct chat_reader *reader)
     }
     if (resume->state == RESUME_ASKED) {
         const int rc = adopt_all(watch, reader);
+        if (rc == ERR_FULL) {
+            give_up(watch);
+            return 0;
+        }
         if (rc != 0) {
             return rc;
         }

@@ -14,6 +14,9 @@ import { sharedTeam } from '../lib/shared_team.mjs';
 const ROLES = `    boss: {channels: {"*": [read, send, create, moderate, manage, send_as]}, conversations: [create], cluster: [users]}
     person: {channels: {"*": [read, send]}, conversations: [create]}
     narrow: {channels: {"c1*": [read, send]}, conversations: [create]}
+    all: {channels: {"*": [read, send]}}
+    no_secrets: {channels: {"secret*": []}}
+    not_all: {channels: {"*": [read, send], "secret*": []}}
 `;
 const SIDEBAR = { joinedOnly: true, badgesOnly: true, withHidden: true, withPermissions: true, withCursor: true };
 
@@ -128,6 +131,15 @@ describe('in a cluster', () => {
     assert.equal(own.resumed, undefined);
     await call('cy', 'LeaveChannel', { channelId: 'c1-five' });
     assert.ok(!(await on(0, 'cy', own)).list.has('c1-five'));
+  });
+
+  test('the same rules in other roles are other permissions', async () => {
+    await person('gus', 'plain', 'secret');
+    await call('root', 'SetRoles', { userId: 'gus', roles: ['all', 'no_secrets'] });
+    const before = await on(0, 'gus');
+    assert.deepEqual([...before.list.keys()], ['plain', 'secret']);
+    await call('root', 'SetRoles', { userId: 'gus', roles: ['not_all'] });
+    assert.deepEqual([...(await on(1, 'gus', before)).list.keys()], ['plain']);
   });
 
   test('after random changes, the resumed state equals a fresh one', async () => {
@@ -261,4 +273,18 @@ test('a restart, a restore and an overflow of the journal end all cursors', asyn
     // Its log passes the cursor's index.
     for (let i = 0; i < 20; i += 1) await team.call(ann, 'MarkRead', { channelId: 'a' });
   });
+});
+
+test('a reader of more than 4096 channels gets the whole list', async (t) => {
+  const team = await (await Team.create({ size: 1, auth: ROLES })).start();
+  t.after(() => team.destroy());
+  const [node] = team.cluster.nodes;
+  const ann = await team.addBot('ann', ['boss']);
+  const create = () => team.call(ann, 'CreatePrivateChannel', {});
+  for (let count = 0; count < 4096; count += 32) await Promise.all(Array.from({ length: 32 }, create));
+  const state = await look(team, node, ann, await look(team, node, ann));
+  assert.ok(state.resumed);
+  await create();
+  const { resumed, list } = await look(team, node, ann, state);
+  assert.deepEqual([resumed, list.size], [undefined, 4097]);
 });
