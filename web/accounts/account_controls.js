@@ -7,7 +7,7 @@ import { onDemand } from '../lib/on_demand.js';
 import { onRestDue } from '../lib/rest.js';
 import { tabNotes } from './session.js';
 import { part } from '../lib/dom.js';
-import { followLanguage } from '../notifications/language.js';
+import { followLanguage, refreshSettings } from '../notifications/language.js';
 
 const withLanguageDialog = onDemand(() => import('../notifications/language_dialog.js'), {
   sheet: new URL('../lib/dialogs.css', import.meta.url),
@@ -39,6 +39,7 @@ export class AccountControls {
     this.#login = login;
     this.#onProfileChange = onProfileChange;
     onRestDue(() => {
+      refreshSettings(client);
       if (this.#loaded.hello === client.hello) return;
       this.#loaded.atMs = 0;
       this.loginChanged();

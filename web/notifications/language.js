@@ -8,6 +8,14 @@ export const ONLY_HERE = '-x-local'; // ends a stored choice that was made witho
 
 let isFollowed = false;
 
+/**
+ * Another device may have changed the keywords or hours. followLanguage() loads them the first time.
+ * @param {import('../raftogram.js').Client} client
+ */
+export function refreshSettings(client) {
+  if (isFollowed) loadSettings(client, CALL_OPTIONS).catch(() => {}); // the next connection tries again
+}
+
 /** @param {import('../raftogram.js').Client} client */
 export async function followLanguage(client) {
   if (isFollowed) return;

@@ -94,4 +94,7 @@ test('a resumed page has what changed while it was away, and has lost what it ma
 
   await page.away(() => scene.bob.call('SetProfile', { displayName: 'Robert' }, RETRY));
   await see(page, '#timeline', 'Robert');
+
+  await page.away(() => scene.ann.call('SetNotifications', { settings: { keywords: { words: ['hello'] } } }, RETRY));
+  await see(page, '#timeline mark.keyword', 'hello');
 });
