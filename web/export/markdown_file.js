@@ -49,7 +49,12 @@ function blocksOf({ message, body, reactions, editorId, isEdited, isDeleted }, h
     `${heading} ${stampOf(Number(message.timestampUnixMs))} · ${name(authorOf(message))}`,
     notes.filter(Boolean).join(' '),
     body && quoted(body),
-    files.map((file) => `- [${inline(file.durationMs ? fileLabel(file) : file.name)}](${urlOf(`#file=${encodeURIComponent(file.fileId)}`)})`).join('\n'),
+    files
+      .map(
+        (file) =>
+          `- [${inline(file.durationMs ? fileLabel(file) : file.name)}](${urlOf(`#file=${encodeURIComponent(file.fileId)}`)})`,
+      )
+      .join('\n'),
     reacted.length > 0 ? t('Reactions: {reactions}', { reactions: reacted.join(' · ') }) : '',
   ];
 }

@@ -31,7 +31,12 @@ function clientIdOf({ id, copies }, change) {
 }
 
 /** @type {(scheduler: Scheduler, item: Item, when: When, changes?: {content?: object, files?: Item['files']}) => Promise<true>} */
-export async function reschedule({ parts: { client }, list }, item, { unixMs, repeat }, { content, files = item.files } = {}) {
+export async function reschedule(
+  { parts: { client }, list },
+  item,
+  { unixMs, repeat },
+  { content, files = item.files } = {},
+) {
   const { id, isReminder, copies } = item;
   const fileIds = await Promise.all(
     files.map(async (file) => {

@@ -67,7 +67,7 @@ export class ScheduledList {
       .all('remind')
       .filter(({ key, isDeferred }) => isDeferred && !stored.some(({ message }) => message.clientMessageId === key))
       .map(({ key, args: { text, unixMs, repeat } }) => ({
- repeat,
+        repeat,
         id: key,
         message: {},
         text,
@@ -154,7 +154,7 @@ export class ScheduledList {
       const { scheduled, files = [], hasMore } = result;
       items.push(
         ...scheduled.map(({ scheduledId, message, sendUnixMs, isReminder, failure, repeat }) => ({
- repeat,
+          repeat,
           id: scheduledId,
           message,
           text: new TextDecoder().decode(payloadBytes(message)),

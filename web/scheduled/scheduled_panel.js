@@ -213,7 +213,12 @@ export class ScheduledPanel {
       ),
       ' ',
       item.repeat &&
-        make('span', { class: 'hit-file' }, icon('calendar'), failure ? t('It has stopped repeating.') : repeatText(item.repeat)),
+        make(
+          'span',
+          { class: 'hit-file' },
+          icon('calendar'),
+          failure ? t('It has stopped repeating.') : repeatText(item.repeat),
+        ),
       ' ',
       noteOf(item) && make('span', { class: 'draft-context' }, noteOf(item)),
     );
@@ -238,7 +243,9 @@ export class ScheduledPanel {
     if (item.isQueued) return [];
     if (item.copies) return [[item.mayBeSent ? t('Schedule again') : t('Undo'), () => this.#restore(item)]];
     /** @type {[string, () => Promise<string>][]} For a series it would change the time of all later days. */
-    const sendNow = [[t('Send now'), async () => (await reschedule(this.#scheduler, item, { unixMs: 0 })) && t('It is on its way.')]];
+    const sendNow = [
+      [t('Send now'), async () => (await reschedule(this.#scheduler, item, { unixMs: 0 })) && t('It is on its way.')],
+    ];
     return [
       [t('Edit or reschedule'), async () => (await edit(this.#scheduler, item)) && t('The change is saved.')],
       ...(item.repeat ? [] : sendNow),

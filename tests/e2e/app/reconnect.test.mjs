@@ -33,8 +33,8 @@ async function openPage() {
 
   // Runs the timers of paced reads until no more calls follow. A watch of its own completes after the page's.
   async function settle() {
-    for (let count = -1, calls = []; ;) {
-      calls = await page.evaluate(async () => {
+    for (let count = -1; ;) {
+      const calls = await page.evaluate(async () => {
         const { client } = await window.importApp();
         await new Promise((done) => {
           const onChanges = (changes, watch) => watch.isComplete && done(watch.close());
