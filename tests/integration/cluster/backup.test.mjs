@@ -165,7 +165,8 @@ describe('a cluster with a backup', () => {
       ({ ...message, channelId: contents.channels[i].channelId, payload: payload.toString('base64') })));
     const exported = pick('message');
     assert.equal(exported.length, messages.length);
-    messages.forEach(({ buttons, ...message }, i) => {
+    messages.forEach(({ buttons, linkPreviews, ...message }, i) => {
+      assert.deepEqual(exported[i].linkPreviews ?? [], linkPreviews);
       assert.deepEqual(exported[i].buttons ?? [], buttons);
       for (const [name, value] of Object.entries(message)) assert.deepEqual(exported[i][name], value, name);
     });
