@@ -62,7 +62,9 @@ static enum command_spread spread_of(const struct command *command)
 
 void command_note_spread(struct channel_news *news, const struct command *command, uint64_t index)
 {
-    switch (channel_news_is_wanted(news) ? spread_of(command) : SPREAD_UNKNOWN) {
+    const enum command_spread spread =
+        channel_news_is_wanted(news) ? spread_of(command) : SPREAD_UNKNOWN;
+    switch (spread) {
     case SPREAD_NEWS:
         break;
     case SPREAD_OWN_REST: {
