@@ -38,12 +38,16 @@ static int find_instant(struct bytes zone, int64_t wall_ms, int64_t *out_ms)
     int64_t after_ms;
     int64_t actual_ms;
     int rc = find_offset(zone, wall_ms - DAY_MS, &before_ms);
-    if (rc != 0 || (rc = find_offset(zone, wall_ms - before_ms, &after_ms)) != 0 ||
-        (rc = find_offset(zone, wall_ms - after_ms, &actual_ms)) != 0) {
-        return rc;
+    if (rc == 0) {
+        rc = find_offset(zone, wall_ms - before_ms, &after_ms);
     }
-    *out_ms = wall_ms - (actual_ms == after_ms ? after_ms : before_ms);
-    return 0;
+    if (rc == 0) {
+        rc = find_offset(zone, wall_ms - after_ms, &actual_ms);
+    }
+    if (rc == 0) {
+        *out_ms = wall_ms - (actual_ms == after_ms ? after_ms : before_ms);
+    }
+    return rc;
 }
 
 static struct tm date_of(int64_t wall_ms)
