@@ -69,7 +69,7 @@ describe('the Messenger', () => {
     for (const reader of [client, ...followers]) {
       const { messages } = await reader.history({ channelId: 'exact' });
       const { timestampUnixMs, ...message } = messages[0];
-      assert.deepEqual(message, { sequence: '1', authorId: 'アリス', payload: Buffer.from([0, 255, 10]), clientMessageId: 'id-1', kind: 'MESSAGE', targetSequence: '0', isDeleted: false, files: [], buttons: [] });
+      assert.deepEqual(message, { sequence: '1', authorId: 'アリス', payload: Buffer.from([0, 255, 10]), clientMessageId: 'id-1', kind: 'MESSAGE', targetSequence: '0', isDeleted: false, files: [], buttons: [], linkPreviews: [] });
       assert.ok(Number(timestampUnixMs) >= before - 1 && Number(timestampUnixMs) <= Date.now() + 1);
     }
   });
