@@ -133,8 +133,7 @@ static bool add_span(const char *at, Raftogram__V1__NotificationHours *items,
     Raftogram__V1__NotificationHours hours = RAFTOGRAM__V1__NOTIFICATION_HOURS__INIT;
     uint32_t weekdays[WEEKDAYS];
     const size_t count = weekdays_read(&at, weekdays);
-    if (count == 0 || !skip(&at, '=') ||
-        !read_minute(&at, &hours.from_minute) || !skip(&at, '-') ||
+    if (count == 0 || !skip(&at, '=') || !read_minute(&at, &hours.from_minute) || !skip(&at, '-') ||
         !read_minute(&at, &hours.to_minute) || *at != '\0') {
         return false;
     }

@@ -261,9 +261,9 @@ struct command {
     /* FILE, for an upload without a channel, whose id was given out beforehand: a random number
      * that tells it from others with that id. */
     uint64_t attempt;
-    uint64_t resumption; /* FILE, for an upload that can be continued: see files/file.h */
+    uint64_t resumption;  /* FILE, for an upload that can be continued: see files/file.h */
     uint32_t duration_ms; /* FILE, at the beginning of a recording's upload */
-    bool has_retention;  /* CREATE_CHANNEL, CREATE_PRIVATE, UPDATE_CHANNEL */
+    bool has_retention;   /* CREATE_CHANNEL, CREATE_PRIVATE, UPDATE_CHANNEL */
     struct store_retention retention;
     /* SEND_MESSAGE: store/message_extras.h; of a decoded SEND_MESSAGES: its last ones */
     struct bytes extras;

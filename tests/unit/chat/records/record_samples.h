@@ -611,10 +611,9 @@ static inline void samples_set_profile_and_keywords(struct chat *chat, int64_t n
                                                     .profile.title = bytes_of_text("Cook")},
                            &entries[0]);
     samples_take(chat, &entries[0], now_ms);
-    const struct keywords_change change = {
-        .settings = {.set.user_id = id, .is_suggestion = 1},
-        .has_language = 1,
-        .words = {"lunch", sizeof("lunch")}};
+    const struct keywords_change change = {.settings = {.set.user_id = id, .is_suggestion = 1},
+                                           .has_language = 1,
+                                           .words = {"lunch", sizeof("lunch")}};
     keywords_encode_command(&change, &entries[1]);
     samples_take(chat, &entries[1], now_ms);
 }
