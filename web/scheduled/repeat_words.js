@@ -8,9 +8,9 @@ const listOf = (day) => String.raw`${day}(?:(?:,? and |, ?| ?& ?)${day})*`;
 const ORDINAL = String.raw`(?:the )?(?:(?:3[01]|[12]\d|[1-9])(?:st|nd|rd|th)?|first(?: day)?|last day)`;
 const DAYS = [
   `(?:every|each) (?:(?:week on )?${listOf(`${DAY}s?`)}|(?:week|work ?|business )?day|weekend|week|month(?: on ${ORDINAL})?)`,
-  `(?:on )?${ORDINAL} of (?:every|each) month`,
+  `(?:on )?${ORDINAL} of (?:every|each) month`, // not translated: a pattern
   `(?:on )?(?:${listOf('(?:mon|tues|wednes|thurs|fri|satur|sun)days')}|weekdays|workdays|weekends)`,
-  `everyday|daily|monthly on ${ORDINAL}`,
+  `everyday|daily|monthly on ${ORDINAL}`, // not translated: a pattern
 ].join('|');
 const CLOCK = String.raw`at (?:\d\d?(?:[:.]\d\d)? ?[ap]\.?m|\d\d?(?::\d\d)?|noon)`;
 const PHRASE = `(?:(?<early>${CLOCK}) )?(?<days>${DAYS})(?: (?<late>${CLOCK}))?`;

@@ -42,15 +42,15 @@ export class Recorder {
   #durationMs = 0;
   #timer = 0;
   #time = make('span', { class: 'recorder-time', role: 'timer' }, t('Waiting for the microphone…'));
-  #stop = this.#button('stop', t('Stop and listen'), 'keep');
+  #stop = this.#button(icon('stop'), t('Stop and listen'), 'keep');
   /** @type {HTMLElement} */
   #element = make(
     'div',
     { class: 'recorder', role: 'group', 'aria-label': t('Record voice message') },
-    this.#button('delete', t('Discard recording'), 'discard'),
+    this.#button(icon('delete'), t('Discard recording'), 'discard'),
     this.#time,
     this.#stop,
-    this.#button('send', t('Send voice message'), 'send'),
+    this.#button(icon('send'), t('Send voice message'), 'send'),
   );
 
   /** @param {Host} host */
@@ -157,13 +157,13 @@ export class Recorder {
   }
 
   /**
-   * @param {string} name of the icon
+   * @param {Element} picture
    * @param {string} label
    * @param {Ending} ending
    */
-  #button(name, label, ending) {
+  #button(picture, label, ending) {
     const attributes = { type: 'button', class: `icon-button recorder-${ending}`, 'aria-label': label, title: label };
-    const button = make('button', attributes, icon(name));
+    const button = make('button', attributes, picture);
     button.addEventListener('click', () => this.end(ending));
     return button;
   }
