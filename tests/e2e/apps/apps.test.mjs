@@ -109,8 +109,9 @@ test('a command is completed and runs once through a retry, and its private answ
   const page = await scene.open(scene.ann, '#general');
   const failNext = await failing(page);
   await page.fill('#composer-text', '/d');
-  await see(page, '#suggestions', /dm.*deploy SERVICE \[VERSION\].*Deploy a <i>service<\/i>.*Deploy bot/);
+  await see(page, '#suggestions', /dm.*dnd.*deploy SERVICE \[VERSION\].*Deploy a <i>service<\/i>.*Deploy bot/);
   await checkScreen(page, 'apps-suggestions', '#compose');
+  await page.keyboard.press('ArrowDown');
   await page.keyboard.press('ArrowDown');
   await page.keyboard.press('Tab');
   await page.keyboard.type('api 7');
