@@ -121,8 +121,7 @@ test('on a shared computer, the login lasts an hour at the node, and a hidden ta
 
   const { token } = await stored();
   await page.evaluate(() => Object.defineProperty(document, 'hidden', { value: true }));
-  await until('the next renewal', async () => {
-    await page.clock.fastForward('01:00');
-    return (await stored()).token !== token;
-  });
+  // One jump past a tenth of the hour. Repeated ones would time out each connection before it opens.
+  await page.clock.fastForward('06:10');
+  await until('the next renewal', async () => (await stored()).token !== token);
 });
