@@ -20,9 +20,9 @@ import { configureLogins } from './workload.mjs';
 
 /** @typedef {import('./team.mjs').TeamWorkload} TeamWorkload */
 
-// Members that are random, or depend on the time or on a port: only their types are facts.
+// Members that are random, are advice in prose, or depend on the time or on a port: only their types are facts.
 const VOLATILE =
-  /^(token|tokenId|code|url|path|secret|uri|recoveryCodes|slackApiUrl|hookId|fileId|scheduledId|hash|version|tsOffset|grpcAddrs|ticket|publicKey|time|lastReplyTime|timestamp|unixMs|\w+UnixMs)$/;
+  /^(token|tokenId|code|url|path|secret|uri|recoveryCodes|slackApiUrl|hookId|fileId|scheduledId|hash|version|tsOffset|grpcAddrs|ticket|publicKey|hint|time|lastReplyTime|timestamp|unixMs|\w+UnixMs)$/;
 const RANDOM_ID = /^(pv)?[0-9a-z]{32}$|\bV[0-9A-F]{40}\b|(?<=^new-chat:).*/;
 
 function steady(value) {
