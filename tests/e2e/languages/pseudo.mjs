@@ -48,9 +48,9 @@ const NOT_ENGLISH = new Set(
     .join(' ')
     .match(/\p{L}+/gu),
 );
-// Ids, addresses and syntax.
+// Ids, addresses, syntax, and the message of a call, which the node writes in one of its own languages.
 const CODE =
-  /\S*([a-z]\d|\d[a-z]|:\/\/)\S*|(?<!\S)[/@][a-z]+|\b(from|in|with|is|has|type|on|during|before|after):\S*|me in 20 minutes to|\| off/gi;
+  /\S*([a-z]\d|\d[a-z]|:\/\/)\S*|(?<!\S)[/@][a-z]+|\b(from|in|with|is|has|type|on|during|before|after):\S*|me in 20 minutes to|I have started a call|\| off/gi;
 
 const RULES = {
   ours: `[${LETTERS}]+`,
