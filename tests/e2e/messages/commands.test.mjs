@@ -67,7 +67,7 @@ async function attach(name) {
   const request = new Promise((done) => {
     onRequest = done;
   });
-  await page.route(/\/v1\/files/, onRequest, { times: 1 });
+  await page.route(/\/v1\/files\?/, onRequest, { times: 1 });
   await page.setInputFiles('#attach-input', { name, mimeType: 'text/plain', buffer: Buffer.from('x') });
   return request;
 }

@@ -155,7 +155,7 @@ test('the image viewer closes with the permission to read a public channel', asy
 test('a message that waited for its file leaves the focus where the user types', async () => {
   await open('general', 'hello');
   const upload = new Promise((done) => {
-    page.route(/\/v1\/files/, done, { times: 1 });
+    page.route(/\/v1\/files\?/, done, { times: 1 });
   });
   await page.setInputFiles('#attach-input', { name: 'slow.txt', mimeType: 'text/plain', buffer: Buffer.from('x') });
   await page.press('#composer-text', 'Enter');
