@@ -401,7 +401,10 @@ test('while preferences are refused the web UI lists every channel, and has repl
       }
     };
   });
+  // What arrives before this part has loaded is not new to it.
+  const part = tab.waitForResponse(/\/notices\.js$/);
   await toggleNotices(tab);
+  await tab.evaluate((url) => import(url).then(() => {}), (await part).url());
   await root.send({ channelId: 'general', text: '@cat in a thread', targetSequence: 1, inThread: true });
   await tab.waitForFunction(() => document.title.includes(' @1 ') && window.told === 'root mentions you in #General');
   await go('general', tab);
