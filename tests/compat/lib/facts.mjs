@@ -3,8 +3,6 @@
 
 // Members that differ from run to run: only their types are facts.
 const VOLATILE = /^(timestampUnixMs|clusterId|version)$/;
-// It appears up to a minute after a person's first request, so a slow run has it and a fast one does not.
-const LATE = 'lastActiveUnixMs';
 
 export class Facts extends Map {
   // Adds each leaf of a JSON value, and the length of each array.
@@ -15,7 +13,7 @@ export class Facts extends Map {
       return;
     }
     for (const [key, member] of Object.entries(value))
-      if (key !== LATE) this.addValue(`${name}.${key}`, VOLATILE.test(key) ? typeof member : member);
+      this.addValue(`${name}.${key}`, VOLATILE.test(key) ? typeof member : member);
   }
 
   // Adds the members of a JSON value and their types. Keys that are node ids count as one.
@@ -25,7 +23,6 @@ export class Facts extends Map {
       return;
     }
     for (const [key, member] of Object.entries(value)) {
-      if (key === LATE) continue;
       this.addShape(Array.isArray(value) || /^node\d+$/.test(key) ? `${name}[]` : `${name}.${key}`, member);
     }
   }

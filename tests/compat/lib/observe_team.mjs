@@ -20,16 +20,24 @@ import { configureLogins } from './workload.mjs';
 
 /** @typedef {import('./team.mjs').TeamWorkload} TeamWorkload */
 
-// Members that are random, are advice in prose, or depend on the time or on a port: only their types are facts.
+// Members that are random, or depend on the time or on a port: only their types are facts.
 const VOLATILE =
-  /^(token|tokenId|code|url|path|secret|uri|recoveryCodes|slackApiUrl|hookId|fileId|scheduledId|hash|version|tsOffset|grpcAddrs|ticket|publicKey|hint|time|lastReplyTime|timestamp|unixMs|\w+UnixMs)$/;
+  /^(token|tokenId|code|url|path|secret|uri|recoveryCodes|slackApiUrl|hookId|fileId|scheduledId|hash|version|tsOffset|grpcAddrs|ticket|publicKey|time|lastReplyTime|timestamp|unixMs|\w+UnixMs)$/;
 const RANDOM_ID = /^(pv)?[0-9a-z]{32}$|\bV[0-9A-F]{40}\b|(?<=^new-chat:).*/;
+
+// The release's texts that are meant to differ today.
+const REWORDED = new Map([
+  [
+    'All words of the query must occur, and it has no operators: filters are arguments. Try fewer words, prefix* or matchForms',
+    'All words of the query must occur, and filters are arguments. Try fewer words, a OR b, prefix* or matchForms',
+  ],
+]);
 
 function steady(value) {
   return JSON.parse(
     JSON.stringify(value, (key, member) => {
       if (VOLATILE.test(key)) return typeof member;
-      return typeof member === 'string' ? member.replace(RANDOM_ID, '$1') : member;
+      return typeof member === 'string' ? (REWORDED.get(member) ?? member.replace(RANDOM_ID, '$1')) : member;
     }),
   );
 }
@@ -398,10 +406,9 @@ export async function observeTeam(t, facts, release, tools, build) {
   const client = new ReleaseClient(release, await createCluster(t, build, { size: 1 }));
   const team = await configureLogins(t, client);
   await start(client.cluster);
-  facts.addValue(
-    'team',
-    steady({ ...(await team.run()), ...(await team.readContents()), ...(await team.useCredentials()) }),
-  );
+  const written = await team.run();
+  await team.awaitActivity();
+  facts.addValue('team', steady({ ...written, ...(await team.readContents()), ...(await team.useCredentials()) }));
   const names = await observeMcp(facts, team);
   if (build === release) {
     const isCalled = (name) => [...facts.keys()].some((fact) => fact.startsWith(`MCP call ${name}.`));

@@ -397,6 +397,16 @@ auth:
     return until(`a push with "${text}"`, () => this.device.pushes.some((push) => push.text.includes(text)));
   }
 
+  // A node reports activity after a minute. Once everybody's day is stored, later requests change no read.
+  async awaitActivity() {
+    const callers = await Promise.all(Object.values(this.people).map((person) => person.attempt('WhoAmI')));
+    const userIds = callers.flatMap(({ user }) => (user && !user.isBot ? [user.userId] : []));
+    assert.ok(userIds.includes('ben'));
+    const isStored = async () =>
+      (await this.client.call('GetUsers', { userIds })).users.every((user) => user.lastActiveUnixMs);
+    await until('the last activity', isStored, { timeout: 100000, every: 1000 });
+  }
+
   /** What people can read with their passwords. */
   async readContents() {
     const { client, people } = this;

@@ -54,16 +54,6 @@ function ctl(cluster, ...args) {
   return succeed(release.ctl, [...args, '-addr', cluster.nodes[0].grpc, '-timeout', '60s', ...credential]);
 }
 
-// A node reports activity after a minute. Once everybody's day is stored, later requests change no read.
-async function awaitActivity({ client, people }) {
-  const callers = await Promise.all(Object.values(people).map((person) => person.attempt('WhoAmI')));
-  const userIds = callers.flatMap(({ user }) => (user && !user.isBot ? [user.userId] : []));
-  assert.ok(userIds.includes('ben'));
-  const isStored = async () =>
-    (await client.call('GetUsers', { userIds })).users.every((user) => user.lastActiveUnixMs);
-  await until('the last activity', isStored, { timeout: 100000, every: 1000 });
-}
-
 const awaitDiskErasure = ({ nodes }) =>
   until('the erasure to reach the disks', () => nodes.every(({ dataDir }) => existsSync(join(dataDir, 'erased'))));
 
@@ -72,7 +62,7 @@ async function write(t, size) {
   const client = new ReleaseClient(release, cluster);
   const team = await writeHistory(t, client, cluster.ports.servers);
   releasePortsAfter(t, cluster);
-  if (release.format >= 13) await awaitActivity(team);
+  if (release.format >= 13) await team.awaitActivity();
   return { cluster, client, team };
 }
 
