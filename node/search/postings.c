@@ -223,40 +223,91 @@ static int load_chunk(struct postings_cursor *cursor, struct bytes term)
     return rc;
 }
 
+struct entry {
+    size_t shared;
+    struct bytes suffix;
+    struct postings_layout layout;
+    const uint8_t *list;
+};
+
+/* `last_size` is that of the term before. Returns false if the entry is malformed. */
+static inline bool parse_entry(struct segment segment, const uint8_t *at, const uint8_t *end,
+                               size_t last_size, struct entry *out)
+{
+    if (end - at < 2 || at[0] > last_size || at[0] + at[1] > POSTINGS_TERM_BYTES_MAX ||
+        at[1] > end - at - 2) {
+        return false;
+    }
+    out->shared = at[0];
+    out->suffix = (struct bytes){at + 2, at[1]};
+    at += 2 + at[1];
+    const uint32_t count = take_number(&at, end);
+    if (count == 0 || count > segment.count) {
+        return false;
+    }
+    out->layout = find_layout(segment, count);
+    out->list = at;
+    return out->layout.bytes <= (size_t)(end - at);
+}
+
 static int read_entry(struct postings_cursor *cursor)
 {
-    if (cursor->chunk.size < cursor->next_offset + 2) {
+    const uint8_t *chunk = cursor->chunk.data;
+    struct entry entry;
+    if (!parse_entry(cursor->segment, chunk + cursor->next_offset, chunk + cursor->chunk.size,
+                     cursor->term.size, &entry)) {
         return ERR_CORRUPT;
     }
-    const uint8_t *at = cursor->chunk.data + cursor->next_offset;
-    const uint8_t *end = cursor->chunk.data + cursor->chunk.size;
-    const size_t shared = *at++;
-    const size_t size = shared + *at++;
-    if (shared > cursor->term.size || size > POSTINGS_TERM_BYTES_MAX ||
-        size - shared > (size_t)(end - at)) {
-        return ERR_CORRUPT;
+    copy_blocks(cursor->term.data + entry.shared, entry.suffix.data, entry.suffix.size);
+    cursor->term.size = (uint8_t)(entry.shared + entry.suffix.size);
+    cursor->layout = entry.layout;
+    cursor->list = entry.list;
+    cursor->next_offset = (size_t)(entry.list - chunk) + entry.layout.bytes;
+    return 0;
+}
+
+/* Steps over the entries that are less than `term`, without putting their terms together. One that
+ * shares more with the entry before than that had in common with `term` is less too. */
+static int skip_entries(struct postings_cursor *cursor, struct bytes term)
+{
+    const uint8_t *wanted = term.data;
+    const uint8_t *at = cursor->chunk.data;
+    const uint8_t *end = at + cursor->chunk.size;
+    size_t common = 0;
+    struct entry entry = {};
+    for (;; at = entry.list + entry.layout.bytes) {
+        if (!parse_entry(cursor->segment, at, end, entry.shared + entry.suffix.size, &entry)) {
+            return ERR_CORRUPT;
+        }
+        if (entry.shared > common) {
+            continue;
+        }
+        const uint8_t *next = entry.suffix.data;
+        const uint8_t *suffix_end = next + entry.suffix.size;
+        for (common = entry.shared;
+             common < term.size && next < suffix_end && *next == wanted[common]; next++) {
+            common++;
+        }
+        if (common == term.size || (next < suffix_end && *next > wanted[common])) {
+            break;
+        }
     }
-    copy_blocks(cursor->term.data + shared, at, size - shared);
-    at += size - shared;
-    cursor->term.size = (uint8_t)size;
-    const uint32_t count = take_number(&at, end);
-    if (count == 0 || count > cursor->segment.count) {
-        return ERR_CORRUPT;
+    if (entry.shared > 0) {
+        memcpy(cursor->term.data, wanted, entry.shared);
     }
-    cursor->layout = find_layout(cursor->segment, count);
-    cursor->list = at;
-    cursor->next_offset = (size_t)(at - cursor->chunk.data) + cursor->layout.bytes;
-    return cursor->next_offset <= cursor->chunk.size ? 0 : ERR_CORRUPT;
+    cursor->term.size = (uint8_t)entry.shared;
+    cursor->next_offset = (size_t)(at - cursor->chunk.data);
+    return 0;
 }
 
 int postings_seek(struct postings_cursor *cursor, struct segment segment, struct bytes term)
 {
     cursor->segment = segment;
     int rc = load_chunk(cursor, term);
-    while (rc == 0 && (rc = read_entry(cursor)) == 0 &&
-           bytes_compare(postings_term_bytes(&cursor->term), term) < 0) {
+    if (rc == 0) {
+        rc = skip_entries(cursor, term);
     }
-    return rc;
+    return rc == 0 ? read_entry(cursor) : rc;
 }
 
 int postings_next(struct postings_cursor *cursor)

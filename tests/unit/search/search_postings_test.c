@@ -266,6 +266,59 @@ static void test_a_malformed_chunk_is_an_error(void **state)
     sqlite3_close(database);
 }
 
+/* Counts through all terms of up to five letters from "abc", in their order. */
+static bool next_short_term(struct postings_term *term)
+{
+    if (term->size < 5) {
+        term->data[term->size++] = 'a';
+        return true;
+    }
+    while (term->size > 0 && term->data[term->size - 1] == 'c') {
+        term->size--;
+    }
+    if (term->size > 0) {
+        term->data[term->size - 1]++;
+    }
+    return term->size > 0;
+}
+
+static void test_a_seek_ends_at_the_first_term_that_is_not_less(void **state)
+{
+    static struct postings_writer writer;
+    static struct postings_term stored[400];
+    sqlite3 *database;
+    struct random random;
+    random_seed(&random, 1);
+    assert_int_equal(sqlite3_open(":memory:", &database), SQLITE_OK);
+    assert_int_equal(database_run(database, "CREATE TABLE postings(segment, last_term, chunk)"), 0);
+    writer = (struct postings_writer){.database = database};
+    struct postings_cursor cursor = {.database = database};
+    for (uint32_t rarity = 1; rarity <= 20; rarity++) {
+        const struct segment segment = {rarity, 0, 1000};
+        size_t count = 0;
+        postings_begin(&writer, segment);
+        for (struct postings_term term = {}; next_short_term(&term);) {
+            if (random_below(&random, rarity) == 0) {
+                assert_int_equal(postings_add(&writer, &term, &(uint32_t){count}, 1), 0);
+                stored[count++] = term;
+            }
+        }
+        assert_int_equal(postings_end(&writer), 0);
+        size_t at = 0;
+        for (struct postings_term term = {}; next_short_term(&term);) {
+            const struct bytes wanted = postings_term_bytes(&term);
+            at += at < count && bytes_compare(postings_term_bytes(&stored[at]), wanted) < 0;
+            assert_int_equal(postings_seek(&cursor, segment, wanted),
+                             at < count ? 0 : ERR_NOT_FOUND);
+            assert_true(at == count || bytes_equal(postings_term_bytes(&cursor.term),
+                                                   postings_term_bytes(&stored[at])));
+        }
+    }
+    postings_cursor_finish(&cursor);
+    postings_writer_finish(&writer);
+    sqlite3_close(database);
+}
+
 /* Documents at random, with the last of the segment, and some of them twice. */
 static void check_list(sqlite3 *database, struct segment segment, uint32_t count)
 {
@@ -430,6 +483,7 @@ int main(void)
         cmocka_unit_test(test_long_words_fill_the_inverter_by_their_bytes),
         cmocka_unit_test(test_a_stem_of_two_languages_is_posted_once),
         cmocka_unit_test(test_a_malformed_chunk_is_an_error),
+        cmocka_unit_test(test_a_seek_ends_at_the_first_term_that_is_not_less),
         cmocka_unit_test(test_lists_of_every_density_are_small_and_read_back),
         cmocka_unit_test(test_lists_of_over_half_a_page_leave_little_space_unused),
         cmocka_unit_test(test_a_missing_segment_is_damage),
