@@ -50,8 +50,15 @@ static int look_up(struct channel_views *views, const struct indexed_channel *ch
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
     struct view *view = ARENA_NEW(&views->memory, struct view);
-    *view = (struct view){views->readable, channel->ordinal, info.first_sequence,
-                          channel_key_of(&info), info.is_member && info.is_direct};
+    *view = (struct view){.next = views->readable,
+                          .ordinal = channel->ordinal,
+                          .first_sequence = info.first_sequence,
+                          .span = {info.first_timestamp_ms, info.last_timestamp_ms},
+                          .key = channel_key_of(&info),
+                          .is_own_direct = info.is_member && info.is_direct};
+    if (info.first_sequence > info.last_sequence) {
+        view->span = (struct time_span){INT64_MAX, INT64_MIN};
+    }
     view->key.id = id;
     *slot_of(views, channel->ordinal) = views->readable = view;
     views->readable_count++;

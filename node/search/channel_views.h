@@ -4,6 +4,7 @@
 
 #include "base/arena.h"
 #include "search/channels.h"
+#include "search/documents.h"
 #include "search/search.h"
 
 /* A channel that the caller may read. */
@@ -11,6 +12,7 @@ struct view {
     struct view *next;
     uint64_t ordinal;
     uint64_t first_sequence;
+    struct time_span span; /* of its messages; empty if it has none */
     struct channel_key key;
     bool is_own_direct; /* the caller is one of its people */
 };

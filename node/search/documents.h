@@ -52,6 +52,11 @@ struct time_span {
     int64_t newest_ms;
 };
 
+static inline bool spans_overlap(struct time_span a, struct time_span b)
+{
+    return a.newest_ms >= b.oldest_ms && a.oldest_ms <= b.newest_ms;
+}
+
 static inline int64_t block_id(int64_t shard, uint64_t document)
 {
     return shard * SHARD_BLOCKS_MAX + (int64_t)(document / BLOCK_DOCUMENTS);

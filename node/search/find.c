@@ -40,11 +40,13 @@ struct finding {
     struct search_result *result;
     struct channel_views views;
     struct threads threads;
-    struct buf expression; /* the channels and the filters first, since they rule out the most */
-    size_t named_max;      /* at the next try; 0: the expression names channels */
-    int read_error;        /* of the chat, during a scan */
-    bool is_long_scan;     /* it counts in long_scan_count */
-    bool is_narrowing;     /* the scan was stopped, to be repeated for the readable channels */
+    struct buf expression;              /* the filters first, since they rule out the most */
+    struct buf narrow_expression;       /* the same after a segment's channels */
+    const struct indexed_channel *only; /* that the request names */
+    size_t named_max;                   /* at the next try; 0: the scan names channels */
+    int read_error;                     /* of the chat, during a scan */
+    bool is_long_scan;                  /* it counts in long_scan_count */
+    bool is_narrowing; /* the scan was stopped, to be repeated for the readable channels */
 
     /* The round. */
     struct candidate *candidates; /* has space for twice as many as are wanted */
@@ -124,20 +126,29 @@ static int skip_unreadable(struct finding *finding)
     return finding->is_narrowing ? ERR_FULL : finding->read_error;
 }
 
-/* Limits the expression to the readable channels. Errors: ERR_NOT_FOUND (there is none),
- * ERR_NOMEM. */
-static int narrow_expression(struct finding *finding)
+/* Once the readable channels are known, limits the expression to those that have messages of the
+ * segment's time. So a channel costs nothing in the segments before and after its life.
+ * Errors: ERR_NOT_FOUND (there is none), ERR_NOMEM. */
+static int enter_segment(struct scan *scan, struct time_span span)
 {
-    struct buf narrow = {0};
-    (void)expression_add_clause(&narrow);
-    for (const struct view *view = finding->views.readable; view != NULL; view = view->next) {
-        document_add_channel_term(&narrow, view->ordinal);
+    struct finding *finding = CONTAINER_OF(scan, struct finding, scan);
+    struct buf *narrow = &finding->narrow_expression;
+    if (finding->named_max != 0) {
+        return 0;
     }
-    buf_append(&narrow, finding->expression.data, finding->expression.size);
-    buf_finish(&finding->expression);
-    finding->expression = narrow;
-    finding->scan.expression = buf_bytes(&narrow);
-    return buf_failed(&narrow) ? ERR_NOMEM : finding->views.readable == NULL ? ERR_NOT_FOUND : 0;
+    buf_reset(narrow);
+    size_t count = 0;
+    for (const struct view *view = finding->views.readable; view != NULL; view = view->next) {
+        if (spans_overlap(view->span, span) && spans_overlap(view->span, scan->span)) {
+            document_add_channel_term(count == 0 ? expression_add_clause(narrow) : narrow,
+                                      view->ordinal);
+            count++;
+        }
+    }
+    finding->result->named_count += count;
+    buf_append(narrow, finding->expression.data, finding->expression.size);
+    scan->expression = buf_bytes(narrow);
+    return buf_failed(narrow) ? ERR_NOMEM : count > 0 ? 0 : ERR_NOT_FOUND;
 }
 
 static int add_candidate(struct scan *scan, const struct document *document)
@@ -226,8 +237,7 @@ static int scan_round(struct finding *finding, struct scanner *scanner)
     int rc = scanner_run(scanner, &finding->scan);
     if (finding->is_narrowing) {
         finding->is_narrowing = false;
-        rc = narrow_expression(finding);
-        rc = rc == 0 ? scanner_run(scanner, &finding->scan) : rc;
+        rc = scanner_run(scanner, &finding->scan);
     }
     select_candidates(finding);
     return rc;
@@ -405,6 +415,10 @@ static int run_scheduled(struct finding *finding)
 {
     struct scheduler *scheduler = &finding->search->scheduler;
     int rc = scheduler_enter(scheduler, &finding->entry);
+    if (rc == 0 && finding->only != NULL) {
+        const struct view *view;
+        rc = channel_views_find(&finding->views, finding->only->ordinal, &view);
+    }
     if (rc == 0) {
         rc = run_rounds(finding);
     }
@@ -458,13 +472,11 @@ static int prepare(struct finding *finding)
         request->before_ms == INT64_MIN) {
         return ERR_NOT_FOUND;
     }
-    if (only != NULL) {
-        document_add_channel_term(expression_add_clause(expression), only->ordinal);
-    }
     add_filter_clauses(request, expression);
     if (finding->query.expression.size > 0) {
         buf_append(expression, finding->query.expression.data, finding->query.expression.size);
     }
+    finding->only = only;
     finding->named_max = only == NULL ? NAMED_CHANNELS_MIN : 0;
     finding->scan.expression = buf_bytes(expression);
     finding->result->hits = malloc(request->limit * sizeof(struct search_hit));
@@ -478,7 +490,9 @@ static int find_once(struct search *search, const struct search_request *request
                      uint64_t generation, struct search_result *out)
 {
     struct finding finding = {
-        .scan = {.found = add_candidate, .enters_zone = enter_zone},
+        .scan = {.found = add_candidate,
+                 .enters_zone = enter_zone,
+                 .enters_segment = enter_segment},
         .search = search,
         .entry = {.client = request->client,
                   .deadline_ns = request->deadline_ns,
@@ -497,6 +511,7 @@ static int find_once(struct search *search, const struct search_request *request
     free(finding.candidates);
     channel_views_finish(&finding.views);
     buf_finish(&finding.expression);
+    buf_finish(&finding.narrow_expression);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 

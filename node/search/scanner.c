@@ -5,6 +5,7 @@
 #include "search/expression.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 struct scanner {
     sqlite3 *database;
@@ -32,8 +33,7 @@ struct shard {
 
 static bool is_wanted(const struct shard *shard, size_t zone, const struct scan *scan)
 {
-    const struct time_span span = zone_get(shard->zones, zone);
-    return span.newest_ms >= scan->span.oldest_ms && span.oldest_ms <= scan->span.newest_ms;
+    return spans_overlap(zone_get(shard->zones, zone), scan->span);
 }
 
 /* Returns false if no zone is left. */
@@ -93,6 +93,19 @@ static int visit(struct scanner *scanner, struct shard *shard, uint64_t number, 
     return zone < shard->end ? report(scanner, shard->id, number, scan) : 0;
 }
 
+/* Of the segment's zones that are left to scan. */
+static struct time_span find_span(const struct shard *shard, struct segment segment)
+{
+    const size_t end = MIN(shard->end, (segment.first + segment.count - 1) / ZONE_DOCUMENTS + 1);
+    struct time_span whole = {INT64_MAX, INT64_MIN};
+    for (size_t zone = MAX(shard->first, segment.first / ZONE_DOCUMENTS); zone < end; zone++) {
+        const struct time_span span = zone_get(shard->zones, zone);
+        whole.oldest_ms = MIN(whole.oldest_ms, span.oldest_ms);
+        whole.newest_ms = MAX(whole.newest_ms, span.newest_ms);
+    }
+    return whole;
+}
+
 /* Errors: as visit(). */
 static int scan_segment(struct scanner *scanner, struct shard *shard, struct segment segment,
                         struct scan *scan)
@@ -101,8 +114,11 @@ static int scan_segment(struct scanner *scanner, struct shard *shard, struct seg
     if (rc != 0) {
         return rc;
     }
-    rc = expression_match(scan->expression, &scanner->cursor, segment, &scanner->scratch,
-                          &scanner->found);
+    rc = scan->enters_segment(scan, find_span(shard, segment));
+    if (rc == 0) {
+        rc = expression_match(scan->expression, &scanner->cursor, segment, &scanner->scratch,
+                              &scanner->found);
+    }
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }

@@ -112,6 +112,7 @@ struct search_result {
     bool is_partial;         /* the index is behind, or the budget has ended */
     struct buf forms;        /* the hits' inflections of the query's words, each between spaces */
     uint64_t skipped_count;  /* documents of unreadable channels that the index returned */
+    uint64_t named_count;    /* channels that were looked up in a segment, in all of them */
 };
 
 /* Searches on the calling thread, which may wait. Finish the result in every case.

@@ -255,6 +255,41 @@ static void test_a_reader_of_few_channels_does_not_pay_for_the_others(void **sta
     searching_close(&s);
 }
 
+/* Returns how many channels a search for "tea" looks up in segments. */
+static uint64_t count_named(struct searching *s, const char *channel_id, size_t hit_count)
+{
+    struct search_request request = request_for(s, "tea");
+    struct search_result result;
+    request.channel_id = bytes_of_text(channel_id);
+    assert_int_equal(search_find(s->search, &request, &result), 0);
+    assert_false(result.is_partial);
+    assert_int_equal(result.count, hit_count);
+    const uint64_t count = result.named_count;
+    search_result_finish(&result);
+    return count;
+}
+
+static void test_a_channel_is_sought_only_in_the_segments_of_its_time(void **state)
+{
+    enum { SHARD = 200 };
+    struct searching s;
+    open_with_channels(&s, SHARD);
+    for (size_t i = 0; i < 10; i++) {
+        if (i == 5) { /* the last of one shard, and the first of the next */
+            send_copies(&s, "x", "tea", SHARD - 1);
+            send_copies(&s, "a", "tea", 2);
+        }
+        send_copies(&s, "x", "tea", SHARD);
+        assert_int_equal(count_hits(&s, "absent"), 0);
+        AWAIT(metric_of(&s, "lag_messages") == 0);
+    }
+    assert_true(select_number(&s, "SELECT count(DISTINCT segment) FROM postings") >= 10);
+    assert_in_range(count_named(&s, "", 2), 1, 4);
+    assert_in_range(count_named(&s, "a", 2), 1, 4);
+    assert_int_equal(count_named(&s, "x", 0), 0);
+    searching_close(&s);
+}
+
 /* Searches that each begin the next while they hold a slot. Each letter is one's client, and the
  * last one gets no slot. */
 struct nest {
@@ -876,6 +911,7 @@ int main(void)
         cmocka_unit_test(test_the_deadline_also_ends_the_checks_after_a_scan),
         cmocka_unit_test(test_unreadable_messages_use_no_budget),
         cmocka_unit_test(test_a_reader_of_few_channels_does_not_pay_for_the_others),
+        cmocka_unit_test(test_a_channel_is_sought_only_in_the_segments_of_its_time),
         cmocka_unit_test(test_busy_clients_leave_slots_to_others),
         cmocka_unit_test(test_a_scan_ends_when_the_index_must_go),
         cmocka_unit_test(test_a_page_of_long_messages_is_cut),
