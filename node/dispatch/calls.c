@@ -160,7 +160,7 @@ static void request_done(struct node_request *request)
     if (handler->read != NULL && request->outcome == NODE_OK) {
         if (work->read_memory != NULL && work->call->ready != NULL) {
             work->call->ready(work->call);
-        } else {
+        } else if (handler->hand_off == NULL || !handler->hand_off(work)) {
             read_later(work);
         }
         return;

@@ -200,7 +200,10 @@ struct method_row {
     void (*applied)(struct work *work);
     /* Responds after the barrier of a read. Reader's thread. */
     void (*read)(struct work *work);
-    const struct stream_handler *stream; /* replaces those three for dispatch_stream_open() */
+    /* Optional: passes a read to a thread of the service without waking a reader. Node's thread,
+     * so it must not wait. Returns false to leave the call to read(). */
+    bool (*hand_off)(struct work *work);
+    const struct stream_handler *stream; /* replaces those for dispatch_stream_open() */
     const char *forbidden;               /* error text for apply's FORBIDDEN: who may call it */
     enum channel_action action;          /* what it does in a channel, at the least */
     const char *judged_as;               /* if forwarded, the leader checks it as this method */

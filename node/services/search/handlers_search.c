@@ -369,9 +369,20 @@ static void search_read(struct work *work)
     }
 }
 
+/* Starting a thread would hold up the node's, so that is left to a reader. */
+static bool search_hand_off(struct work *work)
+{
+    if (!search_workers_have_idle(dispatch_state_of(work->dispatch, &search_service))) {
+        return false;
+    }
+    search_read(work);
+    return true;
+}
+
 const struct method_row search_methods[] = {
     METHOD(SEARCH_MESSAGES, "SearchMessages", AUTH_READ,
            METHOD_LISTS | METHOD_NAMES_OTHERS | METHOD_CANCELLABLE | METHOD_FOR_END_USERS,
-           search_prepare, search_applied, search_read, .action = CHANNEL_READ),
+           search_prepare, search_applied, search_read, .hand_off = search_hand_off,
+           .action = CHANNEL_READ),
     {0},
 };

@@ -106,6 +106,14 @@ static int assign(struct search_workers *workers, void (*run)(void *context), vo
     return 0;
 }
 
+bool search_workers_have_idle(struct search_workers *workers)
+{
+    pthread_mutex_lock(&workers->lock);
+    const bool has_idle = workers->idle_count > 0;
+    pthread_mutex_unlock(&workers->lock);
+    return has_idle;
+}
+
 int search_workers_run(struct search_workers *workers, unsigned busy_max,
                        void (*run)(void *context), void *context)
 {

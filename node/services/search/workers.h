@@ -25,6 +25,8 @@ void search_workers_init(struct search_workers *workers, struct dispatch *dispat
 /* Ends the idle threads, and the others once they are idle. Dispatch waits for them. */
 void search_workers_stop(struct search_workers *workers);
 void search_workers_finish(struct search_workers *workers);
+/* Another thread may change that at once. */
+bool search_workers_have_idle(struct search_workers *workers);
 /* Runs `run(context)` at a low priority. Errors: ERR_FULL (`busy_max` are busy), ERR_NOMEM. */
 [[nodiscard]] int search_workers_run(struct search_workers *workers, unsigned busy_max,
                                      void (*run)(void *context), void *context);
