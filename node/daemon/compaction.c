@@ -155,6 +155,25 @@ static bool is_turn(struct daemon *daemon, uint64_t slot, const struct node_stat
            (status->raft.role != RAFT_LEADER || slot >= daemon->compaction.since_slot + count);
 }
 
+/* A node votes and appends while it compacts, but its disk is slower and fuller. So it waits if a
+ * voter is down and the remaining ones have no majority without it. */
+static bool is_needed_for_majority(const struct daemon *daemon, const struct node_status *status)
+{
+    bool is_voter = false;
+    unsigned connected = 0;
+    unsigned down = 0;
+    RAFT_FOR_EACH (i, status->raft.voters) {
+        if (strcmp(status->who[i]->node_id, daemon->config->cluster.node_id) == 0) {
+            is_voter = true;
+        } else if (status->raft.members[i].is_connected) {
+            connected++;
+        } else {
+            down++;
+        }
+    }
+    return is_voter && down > 0 && connected <= down + 1;
+}
+
 uint64_t daemon_consider_compaction(struct daemon *daemon, uint64_t now_ns)
 {
     struct daemon_compaction *compaction = &daemon->compaction;
@@ -165,6 +184,19 @@ uint64_t daemon_consider_compaction(struct daemon *daemon, uint64_t now_ns)
     uint64_t slot_ms;
     if (atomic_load(&compaction->is_running) || !is_worth_it(daemon, now_ns, &slot_ms)) {
         compaction->since_slot = 0;
+        compaction->is_postponed = false;
+        return compaction->next_ns;
+    }
+    struct node_status status;
+    node_get_status(daemon->node, &status);
+    const bool was_postponed = compaction->is_postponed;
+    compaction->is_postponed = status.is_ready && is_needed_for_majority(daemon, &status);
+    if (compaction->is_postponed) {
+        if (!was_postponed) {
+            log_info("store", "the compaction of the store waits for a voter that is down",
+                     LOG_STR("event", "store_compaction_postponed"));
+        }
+        compaction->since_slot = 0;
         return compaction->next_ns;
     }
     uint64_t wall_ms = (uint64_t)clock_wall_ms(clock_system());
@@ -174,8 +206,6 @@ uint64_t daemon_consider_compaction(struct daemon *daemon, uint64_t now_ns)
         compaction->since_slot = slot;
         compaction->slot_ms = slot_ms;
     }
-    struct node_status status;
-    node_get_status(daemon->node, &status);
     if (status.is_ready && is_early && is_turn(daemon, slot, &status)) {
         log_info("store", "compacting the store to free its unused space",
                  LOG_STR("event", "store_compaction_due"), LOG_U64("slot", slot));

@@ -109,6 +109,7 @@ struct daemon_compaction {
     uint64_t next_ns;    /* when to look again */
     uint64_t since_slot; /* the first slot in which it was due; 0: it is not */
     uint64_t slot_ms;    /* of since_slot */
+    bool is_postponed;   /* it is due, but a voter is down */
     /* Of compactions that follow an import. */
     uint64_t imported_count; /* chat_imported_count() at the last check */
     uint64_t imported_ns;    /* when that changed */
