@@ -119,22 +119,32 @@ static void on_opened(struct feed_source *source)
     ws_regulate(subscription->ws);
 }
 
+/* Appends the notification up to the part that all subscribers share. */
+static void begin_page(struct buf *text, const struct ws_subscription *subscription)
+{
+    jsonrpc_open_notification(text, subscription->is_watcher ? "channels" : "messages");
+    if (dispatch_is_sparse(subscription->source.format)) {
+        buf_append_text(text, "[\"");
+        json_append_u64(text, subscription->id);
+        buf_append_text(text, "\",");
+        return;
+    }
+    append_id(text, subscription);
+    if (!subscription->is_watcher) {
+        buf_append_text(text, ",\"channelId\":");
+        json_append_string(text, bytes_of_text(subscription->channel_id));
+    }
+    buf_append_byte(text, ',');
+}
+
 static void on_page(struct feed_source *source, struct bytes encoded, size_t message_count)
 {
     struct ws_subscription *subscription = subscription_of(source);
     struct buf text = {0};
     ws_begin_text(&text);
-    jsonrpc_open_notification(&text, subscription->is_watcher ? "channels" : "messages");
-    append_id(&text, subscription);
-    const bool is_sparse =
-        source->format == DISPATCH_PAGE_SPARSE || source->format == DISPATCH_PAGE_SPARSE_TEXT;
-    if (!subscription->is_watcher && !is_sparse) {
-        buf_append_text(&text, ",\"channelId\":");
-        json_append_string(&text, bytes_of_text(subscription->channel_id));
-    }
-    buf_append_byte(&text, ',');
+    begin_page(&text, subscription);
     subscription->ws->service->messages_sent_total += message_count;
-    /* The page without its opening brace. */
+    /* The page without its opening brace or bracket. */
     const struct bytes shared = {(const char *)encoded.data + 1, encoded.size - 1};
     /* Live messages stay shared: their author must not cause a compression for each reader. */
     bool is_backlog = subscription->sent_sequence < source->last_sequence;

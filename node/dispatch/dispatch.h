@@ -445,13 +445,18 @@ enum dispatch_page_format {
     DISPATCH_PAGE_JSON,     /* {"messages":[…]} */
     /* The same, with `text` in place of `payload` where the payload is UTF-8. */
     DISPATCH_PAGE_JSON_TEXT,
-    /* These two, without the fields that have their default values. Not for WatchChannels. */
+    /* These two as [[…]], with each message as json_encode_sparse(). Not for WatchChannels. */
     DISPATCH_PAGE_SPARSE,
     DISPATCH_PAGE_SPARSE_TEXT,
     /* For a frontend with a format of its own: dispatch_page_rows(). The "encoded" page has only a
      * size. Not for WatchChannels. */
     DISPATCH_PAGE_ROWS,
 };
+
+static inline bool dispatch_is_sparse(enum dispatch_page_format format)
+{
+    return format == DISPATCH_PAGE_SPARSE || format == DISPATCH_PAGE_SPARSE_TEXT;
+}
 
 /* Callbacks of a subscription. They run on the thread of one reader, one at a time:
  * `opened`, then any number of `page` or `idle`, then possibly `ended`, and finally `closed`. */

@@ -58,9 +58,9 @@ void json_encode(const ProtobufCMessage *message, enum json_names names, struct 
 /* As json_encode() with JSON_NAMES_CAMEL, but each StoredMessage whose payload is UTF-8 has `text`
  * in place of `payload`. */
 void json_encode_text_form(const ProtobufCMessage *message, struct buf *out);
-/* Appends a StoredMessage as json_encode() with JSON_NAMES_CAMEL, or as json_encode_text_form().
- * Its own fields and those of `mentioned` are left out if they have their default values, but the
- * text or payload is always there. */
+/* Appends a StoredMessage as [sequence, authorId, timestampUnixMs, {other fields}], with the values
+ * of json_encode() with JSON_NAMES_CAMEL, or of json_encode_text_form(). The other fields and those
+ * of `mentioned` are left out if they have their defaults, except for the text or payload. */
 void json_encode_sparse(const ProtobufCMessage *message, bool is_text_form, struct buf *out);
 
 /* Decodes an object. The message is freed by protobuf_c_message_free_unpacked(out, NULL).

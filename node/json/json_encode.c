@@ -317,6 +317,28 @@ static bool is_default_mention(const ProtobufCFieldDescriptor *field,
            !*(const protobuf_c_boolean *)json_member(message, field->offset);
 }
 
+/* Opens the object of a message, or in the sparse form its array and the object at the end. */
+static void open_stored_message(const struct encoder *encoder,
+                                const Raftogram__V1__StoredMessage *message)
+{
+    struct buf *out = encoder->out;
+    if (encoder->is_sparse) {
+        APPEND_LITERAL(out, "[\"");
+        json_append_u64(out, message->sequence);
+        APPEND_LITERAL(out, "\",");
+        append_text(out, message->author_id);
+        APPEND_LITERAL(out, ",\"");
+        json_append_i64(out, message->timestamp_unix_ms);
+        APPEND_LITERAL(out, "\",{");
+    } else {
+        APPEND_LITERAL(out, "{\"sequence\":\"");
+        json_append_u64(out, message->sequence);
+        APPEND_LITERAL(out, "\",\"authorId\":");
+        append_text(out, message->author_id);
+        buf_append_byte(out, ',');
+    }
+}
+
 /* Writes the first fields, and returns their number. Every delivery has them, and the
  * descriptors would double its cost. Later fields, and so all new ones, take the general path. */
 static unsigned begin_stored_message(const struct encoder *encoder, const ProtobufCMessage *base)
@@ -324,15 +346,12 @@ static unsigned begin_stored_message(const struct encoder *encoder, const Protob
     const Raftogram__V1__StoredMessage *message = (const void *)base;
     const struct bytes payload = {message->payload.data, message->payload.len};
     struct buf *out = encoder->out;
-    APPEND_LITERAL(out, "{\"sequence\":\"");
-    json_append_u64(out, message->sequence);
-    APPEND_LITERAL(out, "\",\"authorId\":");
-    append_text(out, message->author_id);
+    open_stored_message(encoder, message);
     if (encoder->is_text_form && bytes_is_utf8(payload)) {
-        APPEND_LITERAL(out, ",\"text\":");
+        APPEND_LITERAL(out, "\"text\":");
         json_append_string(out, payload);
     } else {
-        APPEND_LITERAL(out, ",\"payload\":");
+        APPEND_LITERAL(out, "\"payload\":");
         append_bytes(out, &message->payload);
     }
     const bool is_full = !encoder->is_sparse;
@@ -340,9 +359,11 @@ static unsigned begin_stored_message(const struct encoder *encoder, const Protob
         APPEND_LITERAL(out, ",\"clientMessageId\":");
         append_text(out, message->client_message_id);
     }
-    APPEND_LITERAL(out, ",\"timestampUnixMs\":\"");
-    json_append_i64(out, message->timestamp_unix_ms);
-    buf_append_byte(out, '"');
+    if (is_full) {
+        APPEND_LITERAL(out, ",\"timestampUnixMs\":\"");
+        json_append_i64(out, message->timestamp_unix_ms);
+        buf_append_byte(out, '"');
+    }
     if (is_full || message->kind != RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE) {
         APPEND_LITERAL(out, ",\"kind\":");
         append_enum(out, &raftogram__v1__message_kind__descriptor, (int)message->kind);
@@ -406,4 +427,5 @@ void json_encode_sparse(const ProtobufCMessage *message, bool is_text_form, stru
     struct encoder encoder = {
         .out = out, .names = JSON_NAMES_CAMEL, .is_text_form = is_text_form, .is_sparse = true};
     encode_message(&encoder, message);
+    buf_append_byte(out, ']');
 }

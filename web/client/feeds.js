@@ -44,13 +44,13 @@ export class Feed {
 
 /**
  * Returns a message of a sparse subscription as a read returns it, with its fields in the same order.
- * @param {StoredMessage} message
+ * @param {[string, string, string, Partial<StoredMessage>]} sparse
  * @returns {StoredMessage}
  */
-function withDefaults(message) {
-  const shape = { sequence: '', authorId: '', ['text' in message ? 'text' : 'payload']: '', clientMessageId: '' };
-  const rest = { timestampUnixMs: '0', kind: 'MESSAGE', targetSequence: '0', isDeleted: false, files: [] };
-  const full = Object.assign(shape, rest, message);
+export function expandMessage([sequence, authorId, timestampUnixMs, fields]) {
+  const shape = { sequence, authorId, ['text' in fields ? 'text' : 'payload']: '', clientMessageId: '' };
+  const rest = { timestampUnixMs, kind: 'MESSAGE', targetSequence: '0', isDeleted: false, files: [] };
+  const full = Object.assign(shape, rest, fields);
   if (full.mentioned)
     full.mentioned = Object.assign({ userIds: [], isEveryone: false, isHere: false, groupIds: [] }, full.mentioned);
   return full;
@@ -115,7 +115,7 @@ export class Subscription extends Feed {
       if (sequence <= cursor) continue;
       // From the beginning means from the oldest message that the cluster still has.
       if (sequence !== cursor + 1n && cursor !== 0n) break;
-      fresh.push(withDefaults(message));
+      fresh.push(message);
       cursor = sequence;
     }
     this.cursor = cursor;

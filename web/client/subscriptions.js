@@ -1,6 +1,6 @@
 // Keeps each feed subscribed. After an interruption it goes on where it was, without a gap or a duplicate.
 import { ConnectionError, RpcError, Status, statusName } from './errors.js';
-import { ChannelWatch, Subscription } from './feeds.js';
+import { ChannelWatch, expandMessage, Subscription } from './feeds.js';
 import { backoffMs, now } from './timing.js';
 
 /**
@@ -72,8 +72,11 @@ export class Subscriptions {
     this.#byId.clear();
   }
 
-  /** @param {Notification} notification */
-  onMessages({ subscription: id, messages = [] }) {
+  /** @param {Notification | [string, any[]]} params an object if the node does not know `sparse` */
+  onMessages(params) {
+    const [id, messages = []] = Array.isArray(params)
+      ? [params[0], params[1].map(expandMessage)]
+      : [params.subscription, params.messages];
     const feed = this.#byId.get(id);
     if (!(feed instanceof Subscription)) {
       this.#unsubscribe(id); // the response to its request came too late

@@ -204,7 +204,7 @@ static size_t append_messages(struct Raftogram__V1__StoredMessage *const *messag
         if (i > 0) {
             buf_append_byte(out, ',');
         }
-        if (format == DISPATCH_PAGE_SPARSE || format == DISPATCH_PAGE_SPARSE_TEXT) {
+        if (dispatch_is_sparse(format)) {
             json_encode_sparse(&messages[i]->base, format == DISPATCH_PAGE_SPARSE_TEXT, out);
         } else if (format == DISPATCH_PAGE_JSON_TEXT) {
             json_encode_text_form(&messages[i]->base, out);
@@ -237,10 +237,11 @@ static size_t encode_page(const struct stored_messages *messages, enum dispatch_
         json_pack_protobuf(&chunk.base, out);
         return messages->count;
     }
-    buf_append_text(out, "{\"messages\":");
+    const bool is_sparse = dispatch_is_sparse(format);
+    buf_append_text(out, is_sparse ? "[" : "{\"messages\":");
     size_t count =
         append_messages(messages->list, messages->count, format, JSON_PAGE_BYTES_MAX, out);
-    buf_append_byte(out, '}');
+    buf_append_byte(out, is_sparse ? ']' : '}');
     return count;
 }
 

@@ -1,7 +1,7 @@
 // Subscriptions without default fields, and the client that fills them in again.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Subscription } from '../../../web/client/feeds.js';
+import { expandMessage, Subscription } from '../../../web/client/feeds.js';
 import { until } from '../lib/cluster.mjs';
 import { sharedTeam } from '../lib/shared_team.mjs';
 import { WsClient } from '../lib/websocket.mjs';
@@ -27,18 +27,20 @@ async function receive(t, params) {
   const client = await WsClient.open(team.node.http, { headers: users.bob });
   t.after(() => client.close());
   const { subscription } = await client.call('Subscribe', params);
-  await until('all messages', () => client.messages(subscription).length === COUNT);
-  return { page: client.of('messages')[0], messages: client.messages(subscription) };
+  const messages = () => client.of('messages').flatMap((page) => page.messages ?? page[1]);
+  await until('all messages', () => messages().length === COUNT);
+  return { subscription, page: client.of('messages')[0], messages: messages() };
 }
 
 test('a sparse subscription gets only what differs from the defaults', async (t) => {
-  const { page, messages } = await receive(t, { channelId, encoding: 'text', sparse: true });
-  assert.deepEqual(Object.keys(page), ['subscription', 'messages']);
-  const [{ timestampUnixMs, ...plain }, mentioning] = messages;
+  const { subscription, page, messages } = await receive(t, { channelId, encoding: 'text', sparse: true });
+  assert.deepEqual(page, [subscription, messages.slice(0, page[1].length)]);
+  const [plain, mentioning] = messages;
+  const timestampUnixMs = plain[2];
   assert.match(timestampUnixMs, /^\d{13}$/);
-  assert.deepEqual(plain, { sequence: '1', authorId: 'ann', text: 'plain', mentioned: {} });
-  assert.deepEqual(mentioning.mentioned, { userIds: ['bob'] });
-  assert.deepEqual(messages[COUNT - 1].mentioned, { isEveryone: true });
+  assert.deepEqual(plain, ['1', 'ann', timestampUnixMs, { text: 'plain', mentioned: {} }]);
+  assert.deepEqual(mentioning[3].mentioned, { userIds: ['bob'] });
+  assert.deepEqual(messages[COUNT - 1][3].mentioned, { isEveryone: true });
 });
 
 for (const encoding of /** @type {const} */ (['text', 'base64']))
@@ -47,8 +49,8 @@ for (const encoding of /** @type {const} */ (['text', 'base64']))
     const sparse = await receive(t, feed.request('').params);
     const full = await receive(t, { channelId, encoding });
     assert.equal(full.page.channelId, channelId);
-    assert.equal('files' in sparse.messages[0], false);
-    assert.equal(JSON.stringify(feed.advance(sparse.messages).fresh), JSON.stringify(full.messages));
+    assert.equal('files' in sparse.messages[0][3], false);
+    assert.equal(JSON.stringify(sparse.messages.map(expandMessage)), JSON.stringify(full.messages));
   });
 
 test('WatchChannels ignores it', async (t) => {
