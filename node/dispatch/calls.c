@@ -6,6 +6,7 @@
 #include "dispatch/login/account_status.h"
 #include "dispatch/login/recent.h"
 #include "dispatch/response_memory.h"
+#include "dispatch/subscriptions/subscription.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -333,10 +334,12 @@ void dispatch_begin_burst(void)
 {
     cluster_time_begin_moment();
     node_begin_burst();
+    subscriptions_begin_burst();
 }
 
 void dispatch_end_burst(struct dispatch *dispatch)
 {
+    subscriptions_end_burst();
     node_end_burst(dispatch->node);
     cluster_time_end_moment();
 }

@@ -104,6 +104,9 @@ static inline void subscription_wake_watcher(struct dispatch_subscription *subsc
 
 /* Submits one read barrier for all of reader->opening, unless READER_BARRIERS_MAX are under way. */
 void subscriptions_open(struct reader *reader);
+/* Any thread. What it subscribes between these two goes to the readers at the end. */
+void subscriptions_begin_burst(void);
+void subscriptions_end_burst(void);
 
 /* ---- subscriptions.c ---- */
 
@@ -112,6 +115,10 @@ void subscriptions_open(struct reader *reader);
  * behind it, and calls `page`; `idle` if there is no message, and `ended` if the read fails.
  * Returns true if more are ready. */
 bool subscriptions_serve(struct reader *reader);
+/* Finds the channel as the subscriber sees it now. Errors: ERR_ACCESS (it is no member any more),
+ * those of chat_find_channel(). */
+[[nodiscard]] int subscription_find_channel(const struct dispatch_subscription *subscription,
+                                            struct channel_info *out);
 /* Takes it out of the hub, so that no commit wakes it, and out of the reader's lists. */
 void subscription_leave(struct dispatch_subscription *subscription);
 /* The same, and calls `ended`. */

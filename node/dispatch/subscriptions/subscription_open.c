@@ -86,6 +86,18 @@ static int place_cursor(struct dispatch_subscription *subscription,
     return rc;
 }
 
+/* True if a first read would find nothing, which saves two wake-ups. The hub reports only what
+ * happens after hub_add(), so this looks at the channel again. */
+static bool is_at_end(const struct dispatch_subscription *subscription)
+{
+    const struct hub_subscription *hub = &subscription->hub;
+    struct channel_info channel;
+    return hub->after_sequence == hub->end_sequence &&
+           subscription_find_channel(subscription, &channel) == 0 &&
+           channel.created_index == subscription->created_index &&
+           channel.last_sequence == hub->after_sequence;
+}
+
 /* The hub only queues a watcher: no channel has the number 0. */
 static int place_watcher(struct dispatch_subscription *subscription,
                          const struct dispatch_caller *caller)
@@ -125,8 +137,10 @@ static void place(struct dispatch_subscription *subscription, const char *cluste
         }
         return;
     }
+    const bool is_behind = subscription->is_watcher || !is_at_end(subscription);
+    subscription->is_at_oldest = subscription->is_at_oldest && is_behind;
     pthread_mutex_lock(&subscription->lock);
-    subscription->is_behind = true;
+    subscription->is_behind = is_behind;
     subscription->is_open = true;
     pthread_mutex_unlock(&subscription->lock);
     subscription_check_soon(subscription); /* notes when its credential expires */
@@ -139,6 +153,7 @@ static void open_all(struct dispatch *dispatch, struct list *subscriptions,
     char cluster_id[CLUSTER_ID_HEX_BYTES + 1];
     dispatch_get_cluster_id(dispatch, cluster_id);
     struct list *link;
+    mailbox_begin_burst(); /* a frontend is woken once for all of them */
     while ((link = list_pop_front(subscriptions)) != NULL) {
         struct dispatch_subscription *subscription =
             LIST_ENTRY(link, struct dispatch_subscription, link);
@@ -148,8 +163,12 @@ static void open_all(struct dispatch *dispatch, struct list *subscriptions,
         } else {
             dispatch_status_of_outcome(dispatch, read, &status);
         }
+        if (subscription->is_closing) {
+            mailbox_end_burst(); /* after `closed`, the frontend and its mailbox may be gone */
+        }
         report(subscription, &status, cluster_id);
     }
+    mailbox_end_burst();
 }
 
 /* ---- barriers ---- */
@@ -234,6 +253,38 @@ static void run_job(struct reader_job *job, struct reader *reader)
 }
 
 /* ---- any thread ---- */
+
+/* The new subscriptions of this thread's burst, by job.link. Posted one by one, each would wake a
+ * reader and the node for a barrier of its own. */
+static thread_local struct {
+    bool has_begun;
+    struct list jobs;
+} burst;
+
+void subscriptions_begin_burst(void)
+{
+    if (!burst.has_begun) {
+        burst.has_begun = true;
+        list_init(&burst.jobs);
+    }
+}
+
+void subscriptions_end_burst(void)
+{
+    const bool has_jobs = burst.has_begun && !list_is_empty(&burst.jobs);
+    burst.has_begun = false;
+    if (!has_jobs) {
+        return;
+    }
+    mailbox_begin_burst();
+    struct list *link;
+    while ((link = list_pop_front(&burst.jobs)) != NULL) {
+        struct dispatch_subscription *subscription =
+            LIST_ENTRY(link, struct dispatch_subscription, job.link);
+        reader_post(subscription->reader, &subscription->job);
+    }
+    mailbox_end_burst();
+}
 
 /* Checks all that needs no leader: the caller, the fields, the permission. */
 static bool may_subscribe(struct dispatch *dispatch, const struct dispatch_caller *caller,
@@ -373,7 +424,11 @@ int dispatch_subscribe(struct dispatch *dispatch, const struct dispatch_caller *
     list_init(&subscription->link);
     pthread_mutex_init(&subscription->lock, NULL);
     *out = subscription;
-    reader_post(subscription->reader, &subscription->job);
+    if (burst.has_begun) {
+        list_push_back(&burst.jobs, &subscription->job.link);
+    } else {
+        reader_post(subscription->reader, &subscription->job);
+    }
     return 0;
 }
 

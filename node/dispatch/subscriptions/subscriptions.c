@@ -94,9 +94,8 @@ static void end_removed(struct dispatch_subscription *subscription)
     subscription_end(subscription, &status);
 }
 
-/* Finds the channel as the subscriber sees it now. Errors: ERR_ACCESS (it is no member any more),
- * those of chat_find_channel(). */
-static int find_channel(const struct dispatch_subscription *subscription, struct channel_info *out)
+int subscription_find_channel(const struct dispatch_subscription *subscription,
+                              struct channel_info *out)
 {
     struct chat *chat = subscription->reader->dispatch->chat;
     const struct bytes id = bytes_of_text(subscription->channel_id);
@@ -112,7 +111,7 @@ static void end_with_error(struct dispatch_subscription *subscription, int error
 {
     struct dispatch_status status = {0};
     struct channel_info channel;
-    int rc = error == ERR_TRIMMED ? find_channel(subscription, &channel) : error;
+    int rc = error == ERR_TRIMMED ? subscription_find_channel(subscription, &channel) : error;
     if (rc == ERR_ACCESS) {
         end_removed(subscription);
         return;
@@ -143,14 +142,14 @@ static bool may_read(struct dispatch_subscription *subscription)
                                          &subscription->reader->wants_small_page);
 }
 
-/* A trim may have taken the member's LEFT along. Errors: as find_channel(). */
+/* A trim may have taken the member's LEFT along. Errors: as subscription_find_channel(). */
 static int check_skipped(struct dispatch_subscription *subscription, uint64_t after_sequence)
 {
     struct channel_info channel;
     if (!subscription->is_member || after_sequence <= subscription->joined_sequence) {
         return 0;
     }
-    int rc = find_channel(subscription, &channel);
+    int rc = subscription_find_channel(subscription, &channel);
     return rc == 0 && channel.floor != subscription->floor ? ERR_ACCESS : rc;
 }
 
@@ -236,7 +235,7 @@ static int hide_later_texts(const struct dispatch_subscription *subscription,
         return 0;
     }
     struct channel_info channel;
-    const int rc = find_channel(subscription, &channel);
+    const int rc = subscription_find_channel(subscription, &channel);
     return rc == ERR_ACCESS ? masks_hide_rewritten(page) : rc;
 }
 
