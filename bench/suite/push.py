@@ -3,6 +3,7 @@ and the leader's loss."""
 
 import argparse
 import base64
+import concurrent.futures
 import contextlib
 import itertools
 import json
@@ -33,7 +34,8 @@ SLICE_SECONDS = 1
 SLICE_PUSHES = 15_000  # enough to outlast a slice
 KEYWORD_PEOPLE = 1000
 KEYWORDS_EACH = 20
-KEYWORD_SENDS = 3000
+KEYWORD_SENDS = 2000
+SETUP_THREADS = 16  # whose writes share a commit
 KEYWORD_TEXT = "The rollout of PAY-412 is done on two nodes, and I will look at the third one after lunch. Any doubts?"
 # The browser's key in the example of RFC 8291. Nothing is decrypted here.
 POINT = "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"
@@ -44,8 +46,13 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     group.add_argument("--devices", type=int, metavar="N", help=f"with a subscription ({DEVICES})")
 
 
+def in_parallel[T](count: int, action: Callable[[int], T]) -> list[T]:
+    with concurrent.futures.ThreadPoolExecutor(SETUP_THREADS) as pool:
+        return list(pool.map(action, range(count)))
+
+
 class Team:
-    """People with devices, who have all joined every channel that it creates."""
+    """People with devices, who join the channels that it creates."""
 
     def __init__(self, service: Service, receiver: LoggingReceiver, setup_code: str, devices: int) -> None:
         self.service, self.receiver, self.devices = service, receiver, devices
@@ -71,10 +78,11 @@ class Team:
         with contextlib.closing(self.service.client(token)) as client:
             return client.call(method, request, *service)
 
-    def channel(self) -> str:
+    def channel(self, people: int | None = None) -> str:
+        """Only the first `people` join it, if that is given."""
         channel_id = f"town{next(self.numbers)}"
         self.call(self.admin, "CreateChannel", {"channelId": channel_id})
-        for token in self.tokens:
+        for token in self.tokens[:people]:
             self.call(token, "JoinChannel", {"channelId": channel_id})
         return channel_id
 
@@ -153,27 +161,32 @@ class Section(goals.Section):
 
     def keywords(self, team: Team) -> list[Result]:
         """The leader matches each message for push and for a watcher. Some keywords begin with its words."""
-        channel_id, cluster = team.channel(), team.service.cluster
-        people = []
-        for number in range(KEYWORD_PEOPLE):
+        channel_id, cluster = team.channel(people=1), team.service.cluster
+
+        def add_person(number: int) -> str:
             team.call(team.admin, "CreateBot", {"userId": f"k{number}", "roles": ["member"]}, ACCOUNTS)
-            people.append(team.call(team.admin, "CreateToken", {"userId": f"k{number}"}, ACCOUNTS)["token"])
-            team.call(people[-1], "JoinChannel", {"channelId": channel_id})
+            token = str(team.call(team.admin, "CreateToken", {"userId": f"k{number}"}, ACCOUNTS)["token"])
+            team.call(token, "JoinChannel", {"channelId": channel_id})
+            return token
+
+        people = in_parallel(KEYWORD_PEOPLE, add_person)
+
+        def set_keywords(number: int, count: int) -> None:
+            words = [f"{('topic', 'PAY-9', 'the ')[place % 3]}{number}{place:02}" for place in range(count)]
+            team.call(people[number], "SetNotifications", {"settings": {"keywords": {"words": words}}}, ACCOUNTS)
 
         def send(count: int) -> Result:
-            for number, token in enumerate(people):
-                words = [f"{('topic', 'PAY-9', 'the ')[place % 3]}{number}{place:02}" for place in range(count)]
-                team.call(token, "SetNotifications", {"settings": {"keywords": {"words": words}}}, ACCOUNTS)
+            in_parallel(KEYWORD_PEOPLE, lambda number: set_keywords(number, count))
             request, seconds = {"channelId": channel_id, "text": KEYWORD_TEXT}, []
             team.call(team.admin, "SendMessage", request)  # which has the leader load the keywords
-            time.sleep(DELAY_SECONDS + goals.SETTLE_SECONDS)
+            time.sleep(goals.SETTLE_SECONDS)
             cpu_before = sum(cluster.cpu_seconds())
             with contextlib.closing(team.service.client(team.admin)) as client:
                 for _ in range(KEYWORD_SENDS):
                     began = time.perf_counter()
                     client.call("SendMessage", request)
                     seconds.append(time.perf_counter() - began)
-            time.sleep(DELAY_SECONDS + goals.SETTLE_SECONDS)
+            time.sleep(max(DELAY_SECONDS, goals.SETTLE_SECONDS))
             return {"p50": statistics.median(seconds) * 1e6,
                     "cpu": (sum(cluster.cpu_seconds()) - cpu_before) / KEYWORD_SENDS * 1e6}
 
@@ -205,7 +218,8 @@ class Section(goals.Section):
         if nginx is None or foreign.program() is None:
             say("push: needs nginx (./do setup) and h2load (nghttp2-client); left out")
             return {"devices": devices, **goals.run_rows("push", {}, say)}
-        with self.team(nginx, devices) as team:
+        needs_devices = set(self.arguments.push_rows) != {"keywords"}
+        with self.team(nginx, devices if needs_devices else DEVICES_EACH) as team:
             rows: dict[str, Callable[[], list[Result]]] = {
                 "everyone": lambda: self.everyone(team), "sends": lambda: self.sends(team),
                 "keywords": lambda: self.keywords(team), "failover": lambda: self.failover(team)}
