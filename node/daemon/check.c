@@ -304,13 +304,12 @@ int daemon_check_config(const struct config *config, char *error, size_t error_s
         rc = check_backups_dir(config->backups.dir, error, error_size);
     }
     if (rc == 0) {
-        rc = series_guard_check(config, error, error_size);
-    }
-    if (rc == 0) {
         rc = check_bucket(config, "files.s3", &config->files.s3, error, error_size);
     }
-    return rc == 0 ? check_bucket(config, "backups.s3", &config->backups.s3, error, error_size)
-                   : rc;
+    if (rc == 0) {
+        rc = check_bucket(config, "backups.s3", &config->backups.s3, error, error_size);
+    }
+    return rc == 0 ? series_guard_check(config, error, error_size) : rc;
 }
 
 /* ---- the next start of a running node ---- */

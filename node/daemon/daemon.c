@@ -124,8 +124,10 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
         store_u64(options.new_cluster_id + NODE_DIGEST_OFFSET, digest);
         cluster_id_mark_restored(options.new_cluster_id, (uint64_t)clock_wall_ms(clock_system()));
     } else if (node_is_fresh(daemon->boot.wal, daemon->boot.chat)) {
-        start_watch_step("backups.dir");
-        options.refuses_bootstrap = series_guard_applies(config);
+        start_watch_step("backups.dir or backups.s3");
+        options.refuses_bootstrap =
+            series_guard_check_bootstrap(config, daemon->bootstrap_refusal,
+                                         sizeof(daemon->bootstrap_refusal)) != 0;
         start_watch_step("cluster.data_dir");
     }
     char reason[256] = "";
@@ -507,7 +509,7 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
     store_lmdb_kind_init(&daemon->store, config->limits.store_size_bytes);
     store_lmdb_install_fault_handler();
     budget_init(&daemon->memory, config->limits.memory_bytes);
-    start_watch_step("cluster.data_dir and backups.dir");
+    start_watch_step("cluster.data_dir and backups.dir or backups.s3");
     int rc = series_guard_check(config, error, error_size);
     if (rc == 0) {
         rc = open_tls(daemon, error, error_size);
@@ -805,7 +807,8 @@ static int find_failure(struct daemon *daemon, uint64_t now_ns, char *error, siz
             return daemon_check_auth_mode(daemon, daemon->config, error, error_size);
         }
         if (node_has_refused_bootstrap(daemon->node)) {
-            return series_guard_explain(daemon->config, error, error_size);
+            snprintf(error, error_size, "%s", daemon->bootstrap_refusal);
+            return ERR_EXISTS;
         }
         if (node_is_superseded(daemon->node)) {
             daemon_begin_again(daemon); /* returns only if it cannot */

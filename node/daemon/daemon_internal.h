@@ -191,6 +191,7 @@ struct daemon {
     atomic_bool is_removed; /* from the cluster: the process ends in order */
     bool was_ready;         /* these two: see daemon_finds_accounts_late() */
     atomic_bool has_late_accounts;
+    char bootstrap_refusal[CONFIG_ERROR_BYTES_MAX]; /* the error, should all voters be empty */
     atomic_bool is_node_over;         /* node_fatal() has the reason; no turn follows */
     atomic_uint_least64_t leave_ns;   /* time limit for leaving; 0: not leaving */
     atomic_uint_least64_t give_up_ns; /* 0: not wanted */

@@ -1,4 +1,4 @@
-/* Keeps an empty node from bootstrapping a cluster while its backups.dir has a series of backups.
+/* Keeps an empty node from bootstrapping a cluster while backups.dir or backups.s3 has backups.
  *
  * The data was probably lost, and a new cluster would serve an empty chat in its place. The node
  * still joins a cluster that lives, and a restored node bootstraps as always. */
@@ -7,11 +7,10 @@
 
 #include "config/config.h"
 
-/* Reads backups.dir. True also if that is forbidden. False for a node with cluster.join, which
- * never bootstraps. */
-bool series_guard_applies(const struct config *config);
-/* Writes what to do into `error`. Returns ERR_EXISTS. */
-[[nodiscard]] int series_guard_explain(const struct config *config, char *error, size_t error_size);
+/* Reads the destination. A forbidden folder, or a bucket that cannot be listed, may have backups. A
+ * node with cluster.join passes, since it never bootstraps. Errors: ERR_EXISTS. */
+[[nodiscard]] int series_guard_check_bootstrap(const struct config *config, char *error,
+                                               size_t error_size);
 /* For the time before the data_dir is opened, so that it stays empty for -restore. Only a sole
  * voter knows then that it would bootstrap, and others get a warning. Errors: ERR_EXISTS. */
 [[nodiscard]] int series_guard_check(const struct config *config, char *error, size_t error_size);

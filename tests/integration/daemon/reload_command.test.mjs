@@ -26,8 +26,10 @@ const isRejected = () => metric(node, 'raftogram_file_reload_rejected');
 
 before(async () => {
   const [closed] = await freePorts(1);
-  cluster = await Cluster.create({ size: 1 });
+  cluster = await Cluster.start({ size: 1 }); // it would not bootstrap while its bucket is down
   [node] = cluster.nodes;
+  await cluster.ready(node);
+  await cluster.stopNode(0);
   credentials = join(cluster.dir, 'credentials');
   writeFileSync(credentials, '[default]\naws_access_key_id = id\naws_secret_access_key = secret\n', { mode: 0o600 });
   cluster.extra = `backups: {unencrypted: true, s3: {endpoint: "http://127.0.0.1:${closed}", bucket: down, credentials_file: ${credentials}}}`;
