@@ -166,7 +166,10 @@ const struct json_t *auth_find_roles_claim(const struct auth_rules *rules,
  * is not a string, a list of strings or an object. */
 bool auth_collect_role_values(const struct auth_rules *rules, const struct json_t *claim,
                               struct buf *out);
-/* Returns the roles of such values, and the default roles. */
+/* Returns the roles of such values. */
 uint64_t auth_map_roles(const struct auth_rules *rules, struct bytes values);
+/* Returns what a JWT gets of auth.default_roles. `key` is its key's digest, or its `credential`. */
+uint64_t auth_default_roles(const struct auth_rules *rules, const uint8_t key[AUTH_DIGEST_BYTES],
+                            const struct auth_profile *profile);
 
 #endif

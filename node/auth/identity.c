@@ -339,8 +339,10 @@ static bool find_roles(const struct auth_rules *rules, const struct principal *p
     const struct auth_user *user;
     switch (principal->kind) {
     case PRINCIPAL_TOKEN:
-        *out = principal->role_values.data != NULL ? auth_map_roles(rules, principal->role_values)
-                                                   : roles_by_name(rules, principal);
+        *out = principal->role_values.data != NULL
+                   ? auth_map_roles(rules, principal->role_values) |
+                         auth_default_roles(rules, principal->credential, &principal->profile)
+                   : roles_by_name(rules, principal);
         return auth_is_jwt_kept(rules, principal) &&
                (principal->profile.end_user_name == NULL || rules->accounts.is_enabled);
     case PRINCIPAL_USER:

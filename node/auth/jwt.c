@@ -62,6 +62,19 @@ bool auth_is_jwt_kept(const struct auth_rules *rules, const struct principal *pr
     return false;
 }
 
+/* Beside an identity provider, the default roles are meant for its people. The keys in keys_dir may
+ * sign for an application's customers, who must not become members. */
+uint64_t auth_default_roles(const struct auth_rules *rules, const uint8_t key[AUTH_DIGEST_BYTES],
+                            const struct auth_profile *profile)
+{
+    const bool has_provider = rules->origins[AUTH_KEYS_OIDC][0] != '\0' ||
+                              rules->origins[AUTH_KEYS_JWT][0] != '\0' ||
+                              rules->key_sets[AUTH_KEYS_FILE] != NULL;
+    const bool is_own = profile->issuer == NULL && key_set_has(rules->key_sets[AUTH_KEYS_DIR],
+                                                               (struct bytes){key, HALF_BYTES});
+    return has_provider && is_own ? 0 : rules->default_role_bits;
+}
+
 /* One token on its way to a principal. */
 struct check {
     const struct auth_rules *rules;
@@ -319,9 +332,10 @@ static enum auth_result create_principal(struct check *check, struct bytes role_
         const char *name = json_string_value(find_claim(check, "name"));
         profile.end_user_name = name != NULL ? name : "";
     }
-    if (principal_create_with(PRINCIPAL_TOKEN, bytes_of_text(subject), rules,
-                              auth_map_roles(rules, role_values), check->expires_ms, &profile,
-                              role_values, out) != 0) {
+    const uint64_t role_bits = auth_map_roles(rules, role_values) |
+                               auth_default_roles(rules, check->key->digest, &profile);
+    if (principal_create_with(PRINCIPAL_TOKEN, bytes_of_text(subject), rules, role_bits,
+                              check->expires_ms, &profile, role_values, out) != 0) {
         return refuse(check, AUTH_NO_MEMORY, "out of memory");
     }
     memcpy((*out)->credential, check->key->digest, HALF_BYTES);

@@ -148,7 +148,7 @@ bool auth_collect_role_values(const struct auth_rules *rules, const json_t *clai
 
 uint64_t auth_map_roles(const struct auth_rules *rules, struct bytes values)
 {
-    uint64_t bits = rules->default_role_bits;
+    uint64_t bits = 0;
     for (size_t at = 0; at < values.size;) {
         struct bytes value = bytes_of_text((const char *)values.data + at);
         bits |= roles_of(rules, value);

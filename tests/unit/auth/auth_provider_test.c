@@ -604,6 +604,38 @@ static void test_userinfo_supplies_only_missing_claims(void **state)
     principal_drop(principal);
 }
 
+static void test_beside_a_provider_own_tokens_get_no_default_roles(void **state)
+{
+    save_pem(1, "1.pem");
+    SET(settings->jwt.issuer, "");
+    SET(settings->jwt.jwks_url, "");
+    SET(settings->oidc.issuer, "");
+    SET(settings->default_roles[0], "member");
+    settings->default_role_count = 1;
+    reload();
+    struct principal *principal = log_in(issue(1, "", ACCESS ",'iss':'-','roles':'service'"));
+    assert_int_equal(principal->role_bits, SERVICE | MEMBER);
+
+    SET(settings->jwt.jwks_url, JWKS_URL);
+    reload();
+    publish(AUTH_KEYS_JWT, jwk(0, ""), NULL);
+    assert_int_equal(recheck(&principal), AUTH_OK);
+    assert_int_equal(principal->role_bits, SERVICE);
+    assert_int_equal(roles_of(ACCESS), MEMBER);
+    principal_drop(principal);
+
+    SET(settings->jwt.jwks_url, "");
+    SET(settings->oidc.issuer, ISSUER);
+    reload();
+    principal = log_in(issue(1, "", ACCESS ",'iss':'-'"));
+    assert_int_equal(principal->role_bits, 0);
+    principal_drop(principal);
+    /* The provider's key may be in keys_dir too. */
+    principal = log_in(issue(1, "", ACCESS));
+    assert_int_equal(principal->role_bits, MEMBER);
+    principal_drop(principal);
+}
+
 static void test_the_roles_claim_is_optional_with_default_roles(void **state)
 {
     struct auth_claims claims;
@@ -634,6 +666,7 @@ int main(void)
         TEST(test_hook_subjects_are_reserved_only_with_accounts),
         TEST(test_the_roles_claim_is_a_name_or_a_pointer),
         TEST(test_a_changed_mapping_reaches_existing_principals),
+        TEST(test_beside_a_provider_own_tokens_get_no_default_roles),
         TEST(test_an_id_token_must_be_for_this_login),
         TEST(test_userinfo_supplies_only_missing_claims),
         TEST(test_the_roles_claim_is_optional_with_default_roles),
