@@ -2,6 +2,7 @@
  * or idle. An idle one is freed once its position is in the log. */
 #include "services/hooks/global_feed.h"
 
+#include "base/check.h"
 #include "base/errors.h"
 #include "chat/channels/channel_news.h"
 #include "chat/messages/records.h"
@@ -207,8 +208,7 @@ static void conclude(struct lane *lane, enum hook_verdict verdict)
         go_on(lane);
         break;
     case HOOK_ENDED:
-        feed->state.is_ended = feed->state.is_changed = true;
-        break;
+        CHECK(!"a response cannot end this hook");
     }
 }
 
@@ -222,7 +222,8 @@ static void take_response(void *context, const struct fetch_response *response)
 {
     struct lane *lane = context;
     release_request(lane);
-    conclude(lane, hook_outlet_judge(&lane->progress, response));
+    /* A 410 may mean that one ticket is closed, which must not end the other conversations. */
+    conclude(lane, hook_outlet_judge(&lane->progress, response, false));
 }
 
 /* ---- an attempt ---- */
@@ -516,9 +517,6 @@ static uint64_t next_attempt_ns(const struct global_feed *feed, bool is_retry, s
 
 uint64_t global_feed_serve(struct global_feed *feed, size_t requests_max, uint64_t now_ns)
 {
-    if (feed->state.is_ended) {
-        return UINT64_MAX;
-    }
     requests_max = requests_max < FEED_REQUESTS_MAX ? requests_max : FEED_REQUESTS_MAX;
     (void)take_due(feed, now_ns);
     /* Retries first, or busy channels could take every free request for ever. */

@@ -162,7 +162,7 @@ static void take_response(void *context, const struct fetch_response *response)
 {
     struct delivery *delivery = context;
     release_request(delivery);
-    conclude(delivery, hook_outlet_judge(&delivery->progress, response));
+    conclude(delivery, hook_outlet_judge(&delivery->progress, response, true));
 }
 
 /* ---- an attempt ---- */

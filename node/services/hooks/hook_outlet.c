@@ -80,10 +80,10 @@ const char *hook_outlet_make_request(const struct hook_outlet *outlet, struct ho
 }
 
 enum hook_verdict hook_outlet_judge(struct hook_progress *progress,
-                                    const struct fetch_response *response)
+                                    const struct fetch_response *response, bool can_end)
 {
     if (response->rc == 0) {
-        return hook_progress_respond(progress, response->status, response->retry_after_s);
+        return hook_progress_respond(progress, response->status, response->retry_after_s, can_end);
     }
     hook_progress_fail(
         progress, response->rc == ERR_ACCESS

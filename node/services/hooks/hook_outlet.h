@@ -42,7 +42,7 @@ const char *hook_outlet_make_request(const struct hook_outlet *outlet, struct ho
                                      const struct message_page *page, struct hook_request *memory,
                                      struct fetch_request *out);
 enum hook_verdict hook_outlet_judge(struct hook_progress *progress,
-                                    const struct fetch_response *response);
+                                    const struct fetch_response *response, bool can_end);
 /* Counts an attempt, and logs one that has failed. `channel_id` is as it is stored. */
 void hook_outlet_count(struct hook_outlet *outlet, const struct hook_copy *copy,
                        struct bytes channel_id, const struct hook_progress *progress,

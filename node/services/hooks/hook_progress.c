@@ -79,19 +79,19 @@ void hook_progress_trim(struct hook_progress *progress, uint64_t sequence)
 }
 
 enum hook_verdict hook_progress_respond(struct hook_progress *progress, int status,
-                                        uint64_t retry_after_s)
+                                        uint64_t retry_after_s, bool can_end)
 {
     uint64_t next = progress->sequence + 1;
     if (status >= 200 && status <= 299) {
         hook_progress_pass(progress, next);
         return HOOK_DELIVERED;
     }
-    if (status == 410) {
+    if (status == 410 && can_end) {
         progress->is_ended = true;
         progress->is_changed = true;
         return HOOK_ENDED;
     }
-    bool is_rejection = status == 400 || status == 413 || status == 422;
+    bool is_rejection = status == 400 || status == 410 || status == 413 || status == 422;
     if (is_rejection && ++progress->rejections == HOOK_REJECTIONS_MAX) {
         snprintf(progress->loss, sizeof(progress->loss),
                  LOSS_PREFIX "message %" PRIu64 ", which was rejected %d times (HTTP %d)", next,

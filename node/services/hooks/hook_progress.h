@@ -33,9 +33,10 @@ void hook_progress_error(const struct hook_progress *progress, char out[HOOK_ERR
 /* Appends a report (chat/hooks/hook.h) if it has changed since the last one, and returns that. */
 bool hook_progress_report(struct hook_progress *progress, const uint8_t *id, struct buf *list);
 
-/* Takes the HTTP status of an attempt at the next message, and its Retry-After or 0. */
+/* Takes the HTTP status of an attempt at the next message, and its Retry-After or 0. Unless
+ * `can_end`, a 410 is a rejection like 400. */
 enum hook_verdict hook_progress_respond(struct hook_progress *progress, int status,
-                                        uint64_t retry_after_s);
+                                        uint64_t retry_after_s, bool can_end);
 /* Takes an attempt without a response, which is always retried. */
 void hook_progress_fail(struct hook_progress *progress, const char *reason);
 /* Passes over the messages up to `sequence`, which the hook is not meant to get. */

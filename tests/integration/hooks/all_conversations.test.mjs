@@ -230,10 +230,17 @@ describe('a hook for all conversations', () => {
     assert.deepEqual(await list(backend), []);
   });
 
-  test("it ends with a response of 410, and with its creator's erasure", async (context) => {
-    const gone = await addHook(context, 'gone');
-    gone.statusOf = () => 410;
-    await send(backend, await createRoom(team, []), 'last');
+  test('a response of 410 for one channel ends nothing', async (context) => {
+    const [closed, open] = await createRooms(2);
+    const hook = await addHook(context, 'gone');
+    hook.statusOf = (channelId) => (channelId === closed ? 410 : 204);
+    await send(backend, closed, 'late');
+    await until('the error', async () => /HTTP 410/.test((await list(backend))[0].lastError));
+    await send(backend, open, 'next');
+    await hook.got(open, 'next');
+  });
+
+  test("it ends with its creator's erasure", async (context) => {
     await addHook(context, 'erased', await team.join('erased', ['founder']));
     await team.call(team.root, 'SetDisabled', { userId: 'erased', isDisabled: true });
     await team.call(team.root, 'EraseUser', { userId: 'erased' });
