@@ -247,8 +247,18 @@ static bool is_email_withheld(const struct login *login)
     return login->discovery.lists_email || (login->discovery.offers_email && login->has_addresses);
 }
 
+/* Without any address, a guest or a leaver cannot be told from a new member. A user name may be
+ * one. */
+static bool is_email_absent(const struct login *login, const struct principal *person)
+{
+    const bool has_email =
+        strchr(login->claims.email, '@') != NULL || strchr(person->profile.usernames, '@') != NULL;
+    return !has_email && login->needs_email && login->has_addresses &&
+           !login->config->oidc.allows_missing_email;
+}
+
 /* Returns why the person must not get a new account, or "". */
-static const char *check_email(const struct login *login)
+static const char *check_email(const struct login *login, const struct principal *person)
 {
     if (login->misses_email) {
         warn(login, "oidc_userinfo_failed",
@@ -265,6 +275,14 @@ static const char *check_email(const struct login *login)
         return "Your first login needs your mail address. Log in again and agree to share it. "
                "Otherwise your administrator must allow the scope email at the provider, or "
                "set auth.oidc.allow_missing_email.";
+    }
+    if (is_email_absent(login, person)) {
+        warn(login, "oidc_email_missing",
+             "the provider sent no address, and such a login creates no account: have it send the "
+             "claim email, or set auth.oidc.allow_missing_email and block guests and leavers at "
+             "the provider");
+        return "Your first login needs your mail address, and the identity provider sent none. "
+               "Your administrator must add it there, or set auth.oidc.allow_missing_email.";
     }
     return "";
 }
@@ -303,7 +321,7 @@ static void verify(void *context)
         if (person->role_count == 0) {
             log_no_roles(login, person);
         }
-        snprintf(login->error, sizeof(login->error), "%s", check_email(login));
+        snprintf(login->error, sizeof(login->error), "%s", check_email(login, person));
         end(login, 0, person, NULL);
     }
 }

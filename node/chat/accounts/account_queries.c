@@ -8,7 +8,7 @@
 #include "chat/accounts/origins.h"
 #include "chat/chat_internal.h"
 #include "chat/end_users/end_user.h"
-#include "chat/provisioning/provisioning.h"
+#include "chat/provisioning/lookup.h"
 #include "chat/record_codec.h"
 #include "chat/records/record_queries.h"
 
@@ -68,6 +68,27 @@ bool chat_refuses_newcomer(struct chat *chat, const struct account_change *chang
         rc = chat_find_external(chat, earlier, &memory, &account);
     }
     return rc != 0;
+}
+
+bool chat_expects_newcomer(struct chat *chat, struct bytes external_id)
+{
+    const struct record_reader reader = record_reader_of_published(chat);
+    uint8_t hash[ACCOUNT_HASH_BYTES];
+    SCOPED(buf) ids = {}, memory = {};
+    provisioned_hash_external_id(external_id, hash);
+    if (external_id.size == 0 ||
+        lookup_index(&reader, PROVISIONED_BY_EXTERNAL_ID, hash, &ids) != 0) {
+        return false;
+    }
+    struct bytes list = buf_bytes(&ids);
+    for (struct bytes id; account_list_next(&list, &id);) {
+        struct account account;
+        if (chat_find_account(chat, id, &memory, &account) == 0 &&
+            (account.flags & ACCOUNT_IS_PROVISIONED) != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool may_have_any(struct chat *chat, struct record_key prefix)

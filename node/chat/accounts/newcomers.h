@@ -3,6 +3,8 @@
 #ifndef RAFTOGRAM_CHAT_NEWCOMERS_H
 #define RAFTOGRAM_CHAT_NEWCOMERS_H
 
+#include "base/buf.h"
+
 struct account_change;
 struct chat;
 
@@ -16,6 +18,10 @@ struct chat;
 /* True for an ACCOUNT_ENROL of an unknown identity during the block. Apply does not ask, because
  * a logged command must keep its result. Any thread. */
 bool chat_refuses_newcomer(struct chat *chat, const struct account_change *change);
+
+/* True if a provisioned account has this externalId. A first login with it takes that account or is
+ * refused, and never creates one. Any thread. */
+bool chat_expects_newcomer(struct chat *chat, struct bytes external_id);
 
 /* False if no address can restrict a newcomer. An erased identity counts, since its hash looks like
  * that of an address. Any thread. */

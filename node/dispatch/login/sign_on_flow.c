@@ -219,6 +219,12 @@ static enum known look_up(struct dispatch *dispatch, const struct auth_profile *
                                                             : KNOWN_WITHOUT_EMAIL;
 }
 
+static bool is_provisioned(struct dispatch *dispatch, const struct auth_profile *profile)
+{
+    return chat_expects_newcomer(dispatch->chat, bytes_of_text(profile->sub)) ||
+           chat_expects_newcomer(dispatch->chat, bytes_of_text(profile->oid));
+}
+
 static void on_identified(void *context, int rc, struct principal *person, const char *email,
                           const char *error)
 {
@@ -230,7 +236,7 @@ static void on_identified(void *context, int rc, struct principal *person, const
     }
     const bool needs_account = rc == 0 && error[0] != '\0' && !step->is_connection;
     const enum known known = rc == 0 ? look_up(step->dispatch, &person->profile) : KNOWN_NOT;
-    if (needs_account && known == KNOWN_NOT) {
+    if (needs_account && known == KNOWN_NOT && !is_provisioned(step->dispatch, &person->profile)) {
         principal_drop(person);
         rc = ERR_IO;
     }

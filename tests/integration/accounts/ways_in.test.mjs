@@ -419,12 +419,11 @@ describe('ways in', needsRelay(), () => {
       const session = sessionOf(await new Browser(node, provider).logIn(known));
       assert.match(JSON.stringify(await own({ session }, 'WhoAmI')), /known@example/);
     }
-    // This provider will never say more, so its people still log in.
+    // This provider will never say more, so only an address in the ID token admits a newcomer.
     provider.overrides['/userinfo'] = (response) => sendJson(response, {}, 401);
-    assert.equal(
-      await accessOf(sessionOf(await new Browser(node, provider).logIn({ ...claims, sub: 'other' }))),
-      'member',
-    );
+    assert.match((await new Browser(node, provider).logIn(claims)).error, /sent none/);
+    const other = { ...claims, sub: 'other', email: 'other@example.com' };
+    assert.equal(await accessOf(sessionOf(await new Browser(node, provider).logIn(other))), 'member');
   });
 
   test('the scope email is also added at a provider that lists no scopes', async () => {
@@ -472,7 +471,8 @@ describe('ways in', needsRelay(), () => {
     const restart = async (error) => (await refuse(await browser.begin(), error)).headers.location;
     assert.match(await browser.begin(), /scope=openid%20profile%20email&/);
     assert.match((await browser.logIn(named('gia'), { email })).error, /belongs to a guest/);
-    assert.equal((await browser.logIn(named('addressless'))).userId, 'addressless');
+    assert.match((await browser.logIn(named('addressless'))).error, /sent none.*allow_missing_email/);
+    assert.equal((await browser.logIn({ ...named('upn'), upn: 'upn@example.com' })).userId, 'upn');
     const session = sessionOf(await browser.logIn(named('una'), { email: 'una@example.com' }));
     assert.doesNotMatch(JSON.stringify(await own({ session }, 'WhoAmI')), /una@/);
 
@@ -500,6 +500,7 @@ describe('ways in', needsRelay(), () => {
     await reloadUntil(node, 'provider_keys_fetched');
     assert.match(await browser.begin(), /&scope=openid%20profile%20email&/);
     assert.match((await browser.logIn(named('gia'), { email })).error, /belongs to a guest/);
+    assert.equal((await browser.logIn(named('addressless'))).userId, 'addressless');
     for (const [i, evade] of evasions.entries())
       assert.equal((await browser.finish(await evade(), named(`ned${i}`))).userId, `ned${i}`);
   });
@@ -537,6 +538,9 @@ describe('ways in', needsRelay(), () => {
   });
 
   test('a person of single sign-on confirms an address by mail, which is no way in and takes nothing from others', async () => {
+    oidc += ', allow_missing_email: true';
+    team.cluster.writeConfigs();
+    await reloadUntil(node, 'provider_keys_fetched');
     const confirm = async (userId, email) => {
       await own(await signOnAs(userId), 'SetEmail', { email });
       return open('ConfirmEmail', { code: /#confirm=(\S+)/.exec((await relay.next(email)).text)[1] });
@@ -607,7 +611,7 @@ describe('ways in', needsRelay(), () => {
   });
 
   test('an address confirmed without a password needs a live account and its session, and captures no identity', async () => {
-    oidc = 'link_verified_email: true';
+    oidc = 'link_verified_email: true, allow_missing_email: true';
     team.cluster.writeConfigs();
     await reloadUntil(node, 'provider_keys_fetched');
     const { userId, email } = somebody();

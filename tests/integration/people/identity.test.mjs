@@ -7,7 +7,7 @@ import { PASSWORD, Person } from '../lib/logins.mjs';
 import { sendJson } from '../lib/mock_provider.mjs';
 import { PUBLIC_URL, SignOnTeam } from '../lib/sign_on.mjs';
 
-const KEYS = ', link_verified_email: true, token_lifetime: 7d';
+const KEYS = ', link_verified_email: true, token_lifetime: 7d, allow_missing_email: true';
 const WEEK_MS = 7 * 24 * 3600000;
 
 let site;
@@ -355,7 +355,7 @@ test('accounts and blocks follow the provider to a new URL, and the new keys are
     for (const claims of leavers) assert.match((await logIn(claims)).error, /disabled/);
   };
   const previous = site.provider.url;
-  await site.reconfigure(`, previous_issuers: ["${previous}"]`, { isMoved: true });
+  await site.reconfigure(`, previous_issuers: ["${previous}"], allow_missing_email: true`, { isMoved: true });
   assert.equal((await logIn(early)).userId, ids[0]);
   await expectRefusals();
   await team.join('tess');
@@ -364,7 +364,7 @@ test('accounts and blocks follow the provider to a new URL, and the new keys are
     'ALREADY_EXISTS IDENTITY_TAKEN',
   );
 
-  await site.reconfigure(', username_claims: [login]');
+  await site.reconfigure(', username_claims: [login], allow_missing_email: true');
   await expectRefusals();
   await call(team.root, 'SetDisabled', { userId: leaverIds[0], isDisabled: false });
   assert.equal((await logIn(leavers[0])).userId, leaverIds[0]);
