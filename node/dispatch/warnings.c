@@ -25,7 +25,10 @@ static void describe_node(const struct node_status *node, struct buf *lines)
 
 static void describe_clocks(const struct node_status *node, raft_member self, struct buf *lines)
 {
-    if (raft_has(node->wrong_clocks, self)) {
+    if (node->is_expiry_held) {
+        buf_append_text(lines, "CLOCK JUMPED, or nothing was written for a week: retention and the "
+                               "trash wait a day; correct the clock if it is wrong\n");
+    } else if (raft_has(node->wrong_clocks, self)) {
         buf_append_text(lines,
                         "CLOCK JUMPED ahead: correct it, or restart the node if it is right\n");
     }

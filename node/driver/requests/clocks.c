@@ -314,7 +314,7 @@ static void log_offset(struct node *node, raft_member member, int64_t offset_ms,
     *warned_ns = node->now_ns;
     if (member == node->self && node->clocks.is_expiry_held) {
         log_warn("node",
-                 "the wall clock is a year or more after the last write; retention and the trash "
+                 "the wall clock is over a week after the last write; retention and the trash "
                  "wait for a day after the start. Correct the clock if it is wrong",
                  LOG_STR("event", "clock_jumped"), LOG_I64("offset_ms", offset_ms));
     } else if (member == node->self) {

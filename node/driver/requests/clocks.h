@@ -27,8 +27,8 @@
 #define NODE_CLOCK_WARNING_NS (60 * NS_PER_S) /* between warnings about one clock */
 #define NODE_CLOCK_TRANSIT_MAX_MS INT64_C(30000) /* of an offset, put down to a report's delay */
 #define NODE_CLOCK_JUMP_MS INT64_C(3600000)
-#define NODE_CLOCK_PAUSE_MS (360 * INT64_C(86400000)) /* so that a wrong year exceeds it */
-#define NODE_CLOCK_HOLD_NS (86400 * NS_PER_S)         /* how long those jobs wait */
+#define NODE_CLOCK_PAUSE_MS (7 * INT64_C(86400000)) /* a real pause only delays those jobs */
+#define NODE_CLOCK_HOLD_NS (86400 * NS_PER_S)       /* how long those jobs wait */
 
 /* A member's latest report. */
 struct node_clock_report {

@@ -140,7 +140,7 @@ describe('one node', () => {
   });
 });
 
-test('a single node that starts in the wrong year deletes nothing by age, until the clock is right', async (t) => {
+test('a single node that starts with its clock weeks ahead deletes nothing by age, until the clock is right', async (t) => {
   const cluster = await start(1);
   t.after(() => cluster.destroy());
   const [node] = cluster.nodes;
@@ -151,7 +151,7 @@ test('a single node that starts in the wrong year deletes nothing by age, until 
   ctl(node, 'channel', 'create', 'minute', '-max-age', '1min');
   ctl(node, 'send', 'minute', 'brief');
   await cluster.stopNode(0);
-  setClock(node, YEAR_MS);
+  setClock(node, 31 * DAY_MS);
   await cluster.ready(cluster.startNode(0));
   for (const name of ['retention', 'empty_trash']) {
     await until(`a round of ${name}`, async () => {
