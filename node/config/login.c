@@ -55,23 +55,31 @@ static int check_url(struct config_reader *reader, const char *url, const char *
                           : "the provider's jwks_uri, or " AUTH_JWKS_DISCOVER);
 }
 
-static int check_fetched_keys(struct config_reader *reader, const struct auth_jwt *jwt)
+/* `source` is the field that names the provider's keys. */
+static int check_provider_claims(struct config_reader *reader, const struct auth_jwt *jwt,
+                                 const char *source)
+{
+    const int rc = config_check_needed(reader, jwt->issuer, source, "auth.jwt.issuer",
+                                       "jwks_url and jwks_file need the iss of the provider's "
+                                       "tokens, because its keys may also sign for other tenants");
+    if (rc != 0) {
+        return rc;
+    }
+    return config_check_needed(
+        reader, jwt->audience, source, "auth.jwt.audience",
+        "jwks_url and jwks_file need the aud of the tokens for this "
+        "cluster, because the provider also signs tokens for other services");
+}
+
+static int check_provider_keys(struct config_reader *reader, const struct auth_jwt *jwt)
 {
     if (jwt->jwks_url[0] == '\0') {
-        return 0;
+        return jwt->jwks_file[0] != '\0' ? check_provider_claims(reader, jwt, jwt->jwks_file) : 0;
     }
     bool is_discovered = strcmp(jwt->jwks_url, AUTH_JWKS_DISCOVER) == 0;
     int rc = is_discovered ? 0 : check_url(reader, jwt->jwks_url, "auth.jwt.jwks_url", false);
     if (rc == 0) {
-        rc =
-            config_check_needed(reader, jwt->issuer, jwt->jwks_url, "auth.jwt.issuer",
-                                "auth.jwt.jwks_url needs the iss of the provider's tokens, because "
-                                "its keys may also sign for other tenants");
-    }
-    if (rc == 0) {
-        rc = config_check_needed(reader, jwt->audience, jwt->jwks_url, "auth.jwt.audience",
-                                 "auth.jwt.jwks_url needs the aud of the tokens for this cluster, "
-                                 "because the provider also signs tokens for other services");
+        rc = check_provider_claims(reader, jwt, jwt->jwks_url);
     }
     return rc == 0 && is_discovered ? check_url(reader, jwt->issuer, "auth.jwt.issuer", true) : rc;
 }
@@ -214,7 +222,7 @@ static int check_role_mapping(struct config_reader *reader, const struct auth_se
 
 int config_check_login(struct config_reader *reader, const struct config *config)
 {
-    int rc = check_fetched_keys(reader, &config->auth.jwt);
+    int rc = check_provider_keys(reader, &config->auth.jwt);
     if (rc == 0) {
         rc = check_accounts(reader, &config->auth);
     }

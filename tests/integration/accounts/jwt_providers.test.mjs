@@ -83,8 +83,8 @@ async function access(token, subject) {
   return (await exchange(node, '/status', { headers: metadata })).status === 200 ? 'admin' : 'member';
 }
 
-const OWN = '  jwt: {jwks_url: discover}\n';
-const own = (more) => ({ sub: 'ann', aud: 'raftogram', roles: 'admin', ...times(600), ...more });
+const OWN = '  jwt: {jwks_url: discover, issuer: own}\n';
+const own = (more) => ({ iss: 'own', sub: 'ann', aud: 'raftogram', roles: 'admin', ...times(600), ...more });
 
 before(async () => {
   writeFileSync(jwksFile, JSON.stringify({ keys: [jwk(rsa)] }), { mode: 0o644 });

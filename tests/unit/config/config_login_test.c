@@ -20,10 +20,18 @@ static void test_the_defaults_are_those_of_the_manual(void **state)
 static void test_each_kind_of_credential_suffices(void **state)
 {
     config_destroy(expect_good(AUTH ACCOUNTS));
-    config_destroy(expect_good(AUTH "  jwt: {jwks_file: keys.json}\n"));
+    config_destroy(expect_good(AUTH "  jwt: {jwks_file: keys.json, issuer: x}\n"));
     config_destroy(
         expect_good(AUTH "  jwt: {jwks_url: discover, issuer: \"https://id.example\"}\n"));
     expect_error(AUTH, "c.yaml:12: auth.mode: required, but nobody could log in...");
+}
+
+static void test_a_file_of_provider_keys_needs_an_issuer_and_an_audience(void **state)
+{
+    expect_error(AUTH "  jwt: {jwks_file: keys.json}\n",
+                 "c.yaml:14: auth.jwt.issuer: is missing...");
+    expect_error(AUTH "  jwt: {jwks_file: keys.json, issuer: x, audience: ''}\n",
+                 "c.yaml:14: auth.jwt.audience: is missing...");
 }
 
 static const char *with_jwks_url(const char *url)
@@ -154,6 +162,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_the_defaults_are_those_of_the_manual),
         TEST(test_each_kind_of_credential_suffices),
+        TEST(test_a_file_of_provider_keys_needs_an_issuer_and_an_audience),
         TEST(test_keys_are_fetched_over_https_or_on_loopback),
         TEST(test_fetched_keys_need_an_issuer_and_an_audience),
         TEST(test_accounts_need_authentication_and_an_admin_role),
