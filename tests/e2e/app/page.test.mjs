@@ -6,6 +6,7 @@ import { until } from '../../integration/lib/cluster.mjs';
 import { assertNoComplaints, launch, recordSpoken, say, shot, texts, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
 import { FakeCluster } from '../lib/fake_cluster.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
+import { settled } from '../lib/timeline.mjs';
 
 const WINDOW_MAX = 300;
 let browser;
@@ -36,21 +37,6 @@ function fill(channelId, count, { from = 1, words = 'message' } = {}) {
   for (let i = 0; i < count; i += 1) {
     cluster.store({ channelId, authorId: ['ann', 'bo'][i % 7 > 3 ? 1 : 0], text: `${words} ${from + i}`, timestampUnixMs: start + i * 60000 });
   }
-}
-
-const NEAR_PX = 800; // web/messages/timeline.js: this close to an edge the next page is read
-
-// Nothing moves by itself any more: no older page is being read, and two frames are the same.
-async function settled(page) {
-  const seen = await page.evaluateHandle(() => ({ place: '' }));
-  await page.waitForFunction(({ seen, near }) => {
-    const region = document.querySelector('#timeline');
-    const edge = document.querySelector('#timeline-edge').textContent;
-    const isReading = region.scrollTop < near && edge.startsWith('Loading');
-    const before = seen.place;
-    seen.place = `${region.scrollTop}/${region.scrollHeight}`;
-    return region.getAttribute('aria-busy') === 'false' && !isReading && seen.place === before;
-  }, { seen, near: NEAR_PX });
 }
 
 const shown = (page) => page.locator('#messages > li');
@@ -181,7 +167,7 @@ test('history loads as one scrolls up, whole and in order, and the document stay
     for (const text of await texts(page)) seen.add(Number(text.split(' ')[1]));
     assert.ok(await shown(page).count() <= WINDOW_MAX, 'the document grows without bound');
     await page.evaluate(() => { document.querySelector('#timeline').scrollTop -= 700; });
-    await page.waitForTimeout(10);
+    await settled(page);
   }
   assert.equal(seen.size, 1234);
   await page.getByText('This is where the channel begins.').waitFor();
@@ -219,6 +205,8 @@ test('history that cannot be read says why, and is read again only when asked fo
 test('an earlier page that cannot be read says so above the messages, and Retry goes on', async () => {
   fill('general', 300);
   const page = await person(0);
+  await page.clock.install();
+  await page.reload();
   await waitForText(page, 'message 300');
   cluster.refuseReads = { code: 3, reason: 'INVALID_FIELD' };
   const upwards = () => page.evaluate(() => { document.querySelector('#timeline').scrollTop -= 5000; });
@@ -230,7 +218,9 @@ test('an earlier page that cannot be read says so above the messages, and Retry 
   assert.equal(await page.locator('#timeline-edge').textContent(), '');
   const asked = cluster.reads;
   await upwards();
-  await page.waitForTimeout(300);
+  await settled(page);
+  await page.clock.runFor(1000);
+  await page.evaluate(async () => (await window.importApp()).client.call('Status')); // behind any read on the socket
   assert.equal(cluster.reads, asked, 'it was asked for again by itself');
   cluster.refuseReads = null;
   await page.getByRole('button', { name: 'Retry' }).click();
@@ -363,10 +353,13 @@ test('a lost answer is tried again and stored once; the others wait their turn i
   cluster.loseAnswers = 2;
   for (const text of ['one', 'two', 'three']) await say(page, text);
   await waitForText(page, 'three');
-  await until('an empty outbox', async () => await page.locator('#outbox > li').count() === 0);
-  await page.waitForTimeout(300);
-  assert.deepEqual(cluster.channels.get('general').messages.map((m) => m.text), ['one', 'two', 'three']);
-  assert.deepEqual(await texts(page), ['one', 'two', 'three']);
+  const emptied = () => until('an empty outbox', async () => await page.locator('#outbox > li').count() === 0);
+  await emptied();
+  await say(page, 'four'); // a repetition would come before it
+  await waitForText(page, 'four');
+  await emptied();
+  assert.deepEqual(cluster.channels.get('general').messages.map((m) => m.text), ['one', 'two', 'three', 'four']);
+  assert.deepEqual(await texts(page), ['one', 'two', 'three', 'four']);
   assert.equal(await page.locator('#outbox > li').count(), 0);
 });
 

@@ -8,7 +8,8 @@ import { PHONE } from '../lib/demo.mjs';
 import { act } from '../lib/message_actions.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
-import { perform } from '../lib/steps.mjs';
+import { hold } from '../lib/steps.mjs';
+import { settled } from '../lib/timeline.mjs';
 import { Tunnel } from '../lib/tunnel.mjs';
 
 const scene = office();
@@ -77,11 +78,14 @@ test('a forward copies nothing, and its preview follows access, edits and deleti
 
 test('a phone forwards to a new conversation without a connection, and an open code fence does not swallow the link', async (t) => {
   await scene.channel('news');
+  await scene.bob.call('SetProfile', { displayName: 'Bob Builder' });
   await scene.bob.send({ channelId: 'news', text: 'we move on Monday' });
   const tunnel = await Tunnel.start(scene.team.cluster.nodes[0]);
   t.after(() => tunnel.close());
   const page = await scene.open(scene.ann, '#news', { url: tunnel.url, viewport: PHONE, hasTouch: true });
-  await perform(page, ['hold=#messages .text']);
+  await see(page, '#messages', 'Bob Builder'); // without a connection, only known accounts are offered
+  await settled(page);
+  await hold(page, '#messages .text');
   tunnel.enter();
   await press(page, 'Forward', '#action-sheet');
   await page.locator('#forward-dialog .row-button', { hasText: 'bob' }).click();

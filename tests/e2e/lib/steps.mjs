@@ -6,7 +6,7 @@ const timeout = 15000;
 const visible = (page, selector) => page.locator(selector).filter({ visible: true });
 
 // A long press, which lasts until a dialog has opened.
-async function hold(page, selector) {
+export async function hold(page, selector) {
   const { x, y, width, height } = await visible(page, selector).last().boundingBox({ timeout });
   const session = await page.context().newCDPSession(page);
   await session.send('Input.dispatchTouchEvent', {

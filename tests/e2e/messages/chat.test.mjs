@@ -8,6 +8,7 @@ import { until } from '../../integration/lib/cluster.mjs';
 import { connect } from '../../../web/raftogram.js';
 import { assertNoComplaints, launch, say, shot, texts, visit } from '../lib/browser.mjs';
 import { Shipped } from '../lib/shipped.mjs';
+import { settled } from '../lib/timeline.mjs';
 
 const TIMEOUT = { timeout: 300000 };
 const PATIENCE = { timeout: 30000 };
@@ -108,9 +109,8 @@ test('a reload keeps the place in a long channel', TIMEOUT, async () => {
   await page.locator('#messages .text', { hasText: 'word' }).first().waitFor(PATIENCE);
   for (let i = 0; i < 8; i += 1) {
     await page.evaluate(() => { document.querySelector('#timeline').scrollTop -= 900; });
-    await page.waitForTimeout(100);
+    await settled(page);
   }
-  await page.waitForTimeout(500);
   const sequence = await page.evaluate(() => {
     const { top, bottom } = document.querySelector('#timeline').getBoundingClientRect();
     return [...document.querySelectorAll('#messages > li')].find((li) =>
@@ -121,7 +121,7 @@ test('a reload keeps the place in a long channel', TIMEOUT, async () => {
   const before = (await item.boundingBox()).y;
   await page.reload();
   await item.waitFor(PATIENCE);
-  await page.waitForTimeout(500);
+  await settled(page);
   assert.ok(Math.abs((await item.boundingBox()).y - before) <= 1);
 });
 

@@ -7,7 +7,8 @@ import { shot } from '../lib/browser.mjs';
 import { PHONE } from '../lib/demo.mjs';
 import { act, menuLabels, openMenuOf } from '../lib/message_actions.mjs';
 import { office, press, see } from '../lib/office.mjs';
-import { perform } from '../lib/steps.mjs';
+import { hold } from '../lib/steps.mjs';
+import { settled } from '../lib/timeline.mjs';
 
 const scene = office();
 
@@ -78,7 +79,9 @@ test('everybody who reacted is listed, by mouse, keyboard and touch', async () =
   await lists(page, ['bob', ...everybody]);
 
   const phone = await scene.open(scene.ann, '#votes', { viewport: PHONE, hasTouch: true, isMobile: true });
-  await perform(phone, ['hold=.reaction']);
+  await see(phone, '.reaction', '👍');
+  await settled(phone);
+  await hold(phone, '.reaction');
   await lists(phone, [...everybody, 'bob']);
   await shot(phone, 'reactors');
   await scene.bob.send({ channelId: 'votes', kind: 'DELETE', targetSequence: sequence });

@@ -7,13 +7,35 @@ import {
 
 const delay = (ms) => new Promise((done) => { setTimeout(done, ms); });
 
+const QUIET_MS = 1000; // many times the longest pause of these clients
+let tick = null; // moves the stopped clock by 1 ms
+
+// From now on, the client's time moves only in pass() and until().
+function stopClock(t) {
+  let nowMs = performance.now();
+  t.mock.method(performance, 'now', () => nowMs);
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  tick = () => {
+    nowMs += 1;
+    t.mock.timers.tick(1);
+  };
+  t.after(() => { tick = null; });
+}
+
+async function pass(ms) {
+  for (let i = 0; i < ms; i += 1) {
+    await new Promise(setImmediate);
+    tick();
+  }
+}
+
 async function until(what, probe, timeoutMs = 20000) {
   const deadline = Date.now() + timeoutMs;
   for (;;) {
     const value = probe();
     if (value) return value;
     if (Date.now() > deadline) assert.fail(`timed out waiting for ${what}`);
-    await delay(2);
+    await (tick ? pass(2) : delay(2));
   }
 }
 
@@ -196,12 +218,13 @@ test('a send is repeated with the same client message id until it is stored', as
   assert.deepEqual(await answer, { sequence: '7', deduplicated: true, clientMessageId: first.params.clientMessageId });
 });
 
-test('a send that the node refuses for good is not repeated', async () => {
+test('a send that the node refuses for good is not repeated', async (t) => {
+  stopClock(t);
   const { network, client } = await opened();
   const answer = client.send({ channelId: 'nowhere', text: 'hi' });
   network.last.fail(await network.request('SendMessage'), Status.NOT_FOUND, 'CHANNEL_NOT_FOUND');
   await assert.rejects(answer, { reason: 'CHANNEL_NOT_FOUND' });
-  await delay(30);
+  await pass(QUIET_MS);
   assert.equal(network.last.calls('SendMessage').length, 1);
 });
 
@@ -320,7 +343,8 @@ test('a live-only subscription resumes where it began even if nothing came', asy
   assert.equal((await made.network.request('Subscribe')).params.afterSequence, '17');
 });
 
-test('a subscription that the node ended is resumed, and ended for good by what cannot change', async () => {
+test('a subscription that the node ended is resumed, and ended for good by what cannot change', async (t) => {
+  stopClock(t);
   const made = await opened();
   const { network } = made;
   const follow = await followed(made);
@@ -331,7 +355,7 @@ test('a subscription that the node ended is resumed, and ended for good by what 
   network.last.fail(again, Status.NOT_FOUND, 'CHANNEL_NOT_FOUND');
   assert.equal(follow.end.reason, 'CHANNEL_NOT_FOUND');
   assert.equal(follow.subscription.state, 'ended');
-  await delay(30);
+  await pass(QUIET_MS);
   assert.equal(network.last.calls('Subscribe').length, 2);
 });
 
@@ -421,12 +445,13 @@ test('a remembered cluster id is compared with the first hello', async () => {
   assert.deepEqual(change, { previous: 'c0', current: 'c1' });
 });
 
-test('a silent node is left after two and a half heartbeats; a heartbeat keeps it', async () => {
+test('a silent node is left after two and a half heartbeats; a heartbeat keeps it', async (t) => {
+  stopClock(t);
   const network = new Network();
   network.hello.heartbeatMs = 400;
   const { client } = await opened('ws://a/ws', { network });
   for (let i = 0; i < 8; i += 1) {
-    await delay(200);
+    await pass(200);
     network.last.notify('heartbeat', {});
   }
   assert.equal(network.sockets.length, 1);
@@ -659,7 +684,8 @@ test('calls made by handlers of a lost connection go out on the next', async () 
   assert.equal(await answer, 'fine');
 });
 
-test('close ends everything and says so', async () => {
+test('close ends everything and says so', async (t) => {
+  stopClock(t);
   const made = await opened();
   const { network, client } = made;
   const follow = await followed(made);
@@ -669,11 +695,12 @@ test('close ends everything and says so', async () => {
   await assert.rejects(client.call('Status'), { reason: 'CLOSED' });
   assert.equal(follow.subscription.state, 'ended');
   assert.equal(network.last.closeCode, 1000);
-  await delay(30);
+  await pass(QUIET_MS);
   assert.equal(network.sockets.length, 1);
 });
 
-test('close in a handler of a subscription that waits is for good', async () => {
+test('close in a handler of a subscription that waits is for good', async (t) => {
+  stopClock(t);
   const made = await opened('ws://a/ws', { stableMs: 0 });
   const { network, client } = made;
   const { subscription } = await followed(made);
@@ -682,25 +709,27 @@ test('close in a handler of a subscription that waits is for good', async () => 
   subscription.handlers.onState = (state) => { if (state === 'waiting') client.close(); };
   network.last.drop();
   await until('the close', () => client.state === 'closed');
-  await delay(30);
+  await pass(QUIET_MS);
   assert.equal(subscription.state, 'ended');
   assert.deepEqual(states, ['closed']);
   assert.equal(network.sockets.length, 1);
 });
 
-test('close in a handler of the state connecting is for good, at first and after a loss', async () => {
+test('close in a handler of the state connecting is for good, at first and after a loss', async (t) => {
+  stopClock(t);
   const first = setup();
   first.client.on('state', ({ state }) => { if (state === 'connecting') first.client.close(); });
   const later = await opened();
   later.client.on('state', ({ state }) => { if (state === 'connecting') later.client.close(); });
   later.network.last.drop();
   await until('both to be closed', () => first.client.state === 'closed' && later.client.state === 'closed');
-  await delay(30);
+  await pass(QUIET_MS);
   assert.deepEqual([first.client.state, first.network.sockets.length], ['closed', 0]);
   assert.deepEqual([later.client.state, later.network.sockets.length], ['closed', 1]);
 });
 
-test('close in a handler of hello leaves no watch behind that would bring the client back', async () => {
+test('close in a handler of hello leaves no watch behind that would bring the client back', async (t) => {
+  stopClock(t);
   const network = new Network();
   Object.assign(network.hello, { heartbeatMs: 4, clusterId: 'c2' });
   for (const name of ['clusterChanged', 'hello', 'leader']) {
@@ -708,36 +737,39 @@ test('close in a handler of hello leaves no watch behind that would bring the cl
     client.on(name, () => client.close());
     await until('the close', () => client.state === 'closed');
   }
-  await delay(30);
+  await pass(QUIET_MS);
   assert.equal(network.sockets.length, 3);
   assert.ok(network.sockets.every((socket) => socket.isClosed));
 });
 
-test('close in a handler of the end of a subscription is for good', async () => {
+test('close in a handler of the end of a subscription is for good', async (t) => {
+  stopClock(t);
   const made = await opened(['ws://a/ws', 'ws://b/ws']);
   const { network, client } = made;
   const { subscription } = await followed(made);
   subscription.handlers.onState = (state) => { if (state === 'waiting') client.close(); };
   network.last.notify('ended', { subscription: 's1', code: Status.DATA_LOSS, data: { reason: 'CORRUPT' } });
   await until('the close', () => client.state === 'closed');
-  await delay(30);
+  await pass(QUIET_MS);
   assert.equal(network.sockets.length, 1);
 });
 
-test('a subscription closed by its handler of messages stays closed, also before a gap', async () => {
+test('a subscription closed by its handler of messages stays closed, also before a gap', async (t) => {
+  stopClock(t);
   const made = await opened();
   const { network } = made;
   const follow = await followed(made);
   follow.subscription.handlers.onMessages = (batch, subscription) => subscription.close();
   network.last.notify('messages', { subscription: 's1', messages: messages(1, 3) });
   await until('the end', () => follow.subscription.state === 'ended');
-  await delay(30);
+  await pass(QUIET_MS);
   assert.deepEqual(follow.states, ['live', 'ended']);
   assert.equal(network.last.calls('Subscribe').length, 1);
   assert.equal(network.last.calls('Unsubscribe').length, 1);
 });
 
-test('wake in a handler of a lost connection makes one connection, not two', async () => {
+test('wake in a handler of a lost connection makes one connection, not two', async (t) => {
+  stopClock(t);
   const made = await opened();
   const { network, client } = made;
   const { subscription } = await followed(made);
@@ -745,7 +777,7 @@ test('wake in a handler of a lost connection makes one connection, not two', asy
   network.last.drop();
   await network.request('Subscribe');
   await until('the connection', () => client.state === 'open');
-  await delay(30);
+  await pass(QUIET_MS);
   assert.equal(network.sockets.length, 2);
 });
 

@@ -579,13 +579,19 @@ describe('access', () => {
     const skew = 30;
     const ws = await WsClient.open(follower.http);
     const short = issuer.token('ann', ['read'], { exp: inSeconds(4 - skew) });
+    const unrenewed = await WsClient.open(follower.http, { headers: bearer(short) });
     const identity = await ws.call('Authenticate', { token: short });
     assert.deepEqual([identity.subject, identity.roles], ['ann', ['read']]);
     assert.ok(Number(identity.expiresUnixMs) > Date.now());
     assert.ok((await ws.notification('tokenExpiring')).inMs <= 4000);
     const kept = await ws.call('Subscribe', { channelId: 'a', liveOnly: true });
     await ws.call('Authenticate', { token: issuer.token('ann', ['read']) });
-    await delay(4500);
+    // A connection and a subscription that keep the first token show when the node has acted on its expiry.
+    const client = new Client(follower.grpc, undefined, { metadata: bearer(short) });
+    const stream = client.subscribe({ channelId: 'a', liveOnly: true });
+    await until('the stream to end', () => stream.isEnded);
+    client.close();
+    assert.equal((await unrenewed.closed).code, 4401);
     await cluster.client(leader).send({ channelId: 'a', payload: Buffer.from('later') });
     await until('the message', () => ws.messages(kept.subscription).length > 0);
     assert.equal(ws.of('ended').length, 0);
@@ -608,8 +614,10 @@ describe('access', () => {
 
   test('who logs in again without the right loses what is open', async () => {
     const ws = await WsClient.open(follower.http, { headers: bearer(issuer.token('ann', ['read'])) });
-    await ws.call('Subscribe', { channelId: 'a', liveOnly: true });
-    await delay(1500); // the node has looked at it once, which nothing shows
+    const { subscription } = await ws.call('Subscribe', { channelId: 'a', liveOnly: true });
+    // The node checks a new subscription once before it serves it. That check must not be the one that ends it.
+    await cluster.client(leader).send({ channelId: 'a', payload: Buffer.from('checked') });
+    await until('the message', () => ws.messages(subscription).length > 0);
     await ws.call('Authenticate', { token: issuer.token('ann', []) });
     assert.equal((await ws.notification('ended')).data.reason, 'FORBIDDEN');
     await ws.close();

@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { WITH_FILES, assertServes } from '../lib/attachments.mjs';
 import { BUILD, Cluster, Process, delay, runDaemon, until } from '../lib/cluster.mjs';
+import { electionsFail } from '../lib/elections.mjs';
 import { upload } from '../lib/files.mjs';
 import { Senders, fill } from '../lib/load.mjs';
 import { errorDetails, grpc } from '../lib/messenger.mjs';
@@ -402,7 +403,7 @@ describe('a cluster with a backup', () => {
     cluster.startNode(node.index);
     await node.process.event('restore_meets_other_cluster');
     // Its vote would make a majority.
-    await delay(2000);
+    await electionsFail(other, 3);
     assert.equal((await cluster.status(other)).hasQuorum, false);
     cluster.startNode(leader.index);
     await node.process.event('restore_set_aside');

@@ -6,7 +6,9 @@ import { spawnSync } from 'node:child_process';
 import { closeSync, cpSync, fstatSync, openSync, readFileSync, readSync, readdirSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { Cluster, DAEMON, delay, until } from '../lib/cluster.mjs';
+import { Cluster, DAEMON, until } from '../lib/cluster.mjs';
+import { electionsFail } from '../lib/elections.mjs';
+import { metric } from '../lib/prometheus.mjs';
 import { events } from '../lib/log.mjs';
 
 const SECTOR = 512;
@@ -178,12 +180,10 @@ test('the lost end of one log does not un-acknowledge what a majority had', asyn
     cluster.startNode(b.index);
     cluster.startNode(c.index);
     await b.process.event('log_damaged');
-    // Long enough for any election; none may be won.
-    const end = Date.now() + 5000;
-    while (Date.now() < end) {
-      const roles = await Promise.all([b, c].map((node) => cluster.status(node).then(({ role }) => role, () => '')));
-      assert.ok(!roles.includes('leader'), roles.join());
-      await delay(100);
+    await electionsFail(c, 6);
+    for (const node of [b, c]) {
+      assert.notEqual((await cluster.status(node)).role, 'leader');
+      assert.equal(await metric(node, 'raftogram_leader_changes_total'), 0);
     }
     assert.equal((await readyz(b)).status, 503);
     cluster.startNode(a.index);

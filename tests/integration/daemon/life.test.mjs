@@ -6,7 +6,8 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { Cluster, DAEMON, Process, delay, freePorts, runDaemon, until } from '../lib/cluster.mjs';
+import { Cluster, DAEMON, Process, freePorts, runDaemon, until } from '../lib/cluster.mjs';
+import { electionsFail } from '../lib/elections.mjs';
 import { KEEPS_ALL, PUBLIC, errorDetails, refused } from '../lib/messenger.mjs';
 import { ROOT_RUNS, needs, runs } from '../lib/needs.mjs';
 
@@ -560,8 +561,10 @@ describe('founding', () => {
       await cluster.nodes[2].process.event('waiting_for_nodes', { missing: 'node1, node2' });
       cluster.startNode(0);
       for (const index of [0, 2]) await cluster.nodes[index].process.event('waiting_for_nodes', { missing: 'node2' });
-      // Many election timeouts: nothing may happen, which takes time to see.
-      await delay(2500);
+      // The line is repeated after many election timeouts.
+      const lines = () => cluster.nodes[0].process.events('waiting_for_nodes', { missing: 'node2' }).length;
+      const before = lines();
+      await until('the next line', () => lines() > before);
       for (const node of cluster.running) {
         const status = await cluster.status(node);
         assert.deepEqual([status.leaderId, status.hasQuorum, status.clusterId, status.term], ['', false, '', '0']);
@@ -820,8 +823,7 @@ describe('strangers', () => {
       cluster.startNode(0);
       cluster.startNode(1);
       await cluster.nodes[0].process.event('waiting_for_leader', { have_data: 'node2', missing: 'node3' });
-      // Many election timeouts: nothing may happen, which takes time to see.
-      await delay(2500);
+      await electionsFail(cluster.nodes[1], 3);
       for (const node of cluster.running) assert.equal((await cluster.status(node)).leaderId, '');
       cluster.startNode(2);
       await cluster.leader();

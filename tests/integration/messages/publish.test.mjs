@@ -2,6 +2,7 @@
 // Long: it sends a lot.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import http2 from 'node:http2';
 import { after, before, beforeEach, describe, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { errorDetails, grpc } from '../lib/messenger.mjs';
@@ -83,9 +84,16 @@ describe('Publish', () => {
     assert.equal((await publisher.ended()).code, 'OK');
   });
 
-  test('a stream without frames ends with OK, and may be silent for long', async () => {
+  test('a stream without frames ends with OK, and may be silent for long', async (t) => {
     const publisher = new Publisher(client);
-    await new Promise((done) => setTimeout(done, 11000)); // longer than a unary call may wait for its message
+    await client.status(); // on the same connection, so the node has the stream by now
+    // A later unary call is ended because its message does not come.
+    const session = http2.connect(`http://${leader.grpc}`);
+    t.after(() => session.destroy());
+    const unary = session.request({ ':method': 'POST', ':path': '/raftogram.v1.Messenger/SendMessage', 'content-type': 'application/grpc' });
+    const [headers] = await once(unary, 'response', { signal: AbortSignal.timeout(40000) });
+    assert.equal(Number(headers['grpc-status']), grpc.status.DEADLINE_EXCEEDED);
+    await client.status();
     assert.equal(publisher.status, undefined);
     publisher.end();
     assert.equal((await publisher.ended()).code, 'OK');

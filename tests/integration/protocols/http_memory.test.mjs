@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { describe, test } from 'node:test';
-import { Cluster, delay, until } from '../lib/cluster.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
 import { metric } from '../lib/prometheus.mjs';
 import { OPCODE, RawSocket, WsClient, frame } from '../lib/websocket.mjs';
 
@@ -53,7 +53,13 @@ describe('memory', () => {
       for (let i = 0; i < count; i += 1) stalled.write(call(i, 'Subscribe', { channelId: `c${i % 10}`, encoding: 'text' }));
       stalled.socket.pause();
       await until('the subscriptions', async () => await metric(node, 'raftogram_subscriptions') === count);
-      await delay(1000); // for what must not come
+      // Later subscriptions wait behind these on the readers' threads.
+      const witness = await WsClient.open(node.http);
+      for (let i = 0; i < 10; i += 1) {
+        const { subscription } = await witness.call('Subscribe', { channelId: `c${i}`, afterSequence: 19 });
+        await until('the last message', () => witness.messages(subscription).length > 0);
+      }
+      await witness.close();
       const grown = await resident() - before;
       assert.ok(grown < 40 * MIB, `${grown / MIB} MiB`);
       const got = new Map();

@@ -2,7 +2,7 @@
 // Long: it waits for timeouts and fills buffers.
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, test } from 'node:test';
-import { Cluster, delay, until } from '../lib/cluster.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
 import { counter, metric } from '../lib/prometheus.mjs';
 import { OPCODE, RawSocket, WebSocket, WsClient, frame, handshake } from '../lib/websocket.mjs';
 
@@ -438,8 +438,9 @@ describe('WebSocket', () => {
       const taken = await counter(follower, 'raftogram_websocket_frames_received_total');
       for (let i = 0; i < 200; i++) read(i);
       await until('the first calls', async () => await taken() > 0);
-      // It takes time to see that no more of them run at once, and that it does not read on.
-      for (const end = Date.now() + 1000; Date.now() < end; await delay(20)) {
+      // While the node serves such reads to another client, no more of them run at once, and it does not read on.
+      for (let round = 0; round < 200 / 8; round++) {
+        await cluster.client(follower).history({ channelId: 'unread' });
         const calls = await metric(follower, 'raftogram_websocket_calls');
         assert.ok(calls <= 8, `${calls} calls`);
       }

@@ -1,12 +1,12 @@
 // A connection on which nothing happens but pings lives as long as its client does.
-// Long: it waits 45 s for pings.
+// Long: it waits 40 s for pings.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Cluster, delay, until } from '../lib/cluster.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
 import { OPCODE, RawSocket, WsClient, frame } from '../lib/websocket.mjs';
 
 // The node pings after 20 s of silence and waits 20 s for a sign of life.
-const QUIET_MS = 45000;
+const PATIENCE_MS = 90000;
 
 test('quiet clients stay: by stock pongs, bare ones, or any other byte', async () => {
   const cluster = await Cluster.start({ size: 1 });
@@ -25,15 +25,14 @@ test('quiet clients stay: by stock pongs, bare ones, or any other byte', async (
     const since = Date.now();
     let answered = 0;
     let sent = 0;
-    while (Date.now() - since < QUIET_MS) {
-      await delay(200);
+    // The dead one came last, so the deadlines of the others pass before its own.
+    await until('the dead one to be told, and a second ping', () => {
       for (; answered < raw.frames.length; answered += 1) {
         if (raw.frames[answered].opcode === OPCODE.ping) raw.write(frame(OPCODE.pong, ''));
       }
       if (Date.now() - since > sent * 900) byte.write(message.subarray(sent, ++sent));
-    }
-    assert.ok(pings >= 2, `${pings} pings`);
-    await until('the dead one to be told', () => dead.isEnded);
+      return dead.isEnded && pings >= 2;
+    }, { timeout: PATIENCE_MS, every: 200 });
     assert.equal(await dead.closeCode(), 1008);
     assert.equal((await stock.call('Status')).nodeId, 'node1');
     for (const socket of [raw, byte]) assert.ok(!socket.isEnded && !socket.isClosed);
