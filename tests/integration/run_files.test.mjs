@@ -1,7 +1,7 @@
 // The runner of the test files: which files it runs, which get a second try, and how that is told.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -84,6 +84,16 @@ test('each file of a folder is either quick or long, by its opening comment', ()
   assert.deepEqual(ran('--quick'), ['plain']);
   assert.deepEqual(ran('--long'), ['marked']);
   assert.deepEqual(ran(), ['marked', 'plain']);
+});
+
+test('each feature has a quick file', () => {
+  const root = join(ROOT, 'tests/integration');
+  const isLong = (path) => /^\/\/ Long: /m.test(readFileSync(path, 'utf8'));
+  const onlyLong = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isDirectory()).filter(({ name }) => {
+    const files = readdirSync(join(root, name)).filter((file) => file.endsWith('.test.mjs'));
+    return files.length > 0 && files.every((file) => isLong(join(root, name, file)));
+  });
+  assert.deepEqual(onlyLong.map(({ name }) => name), []);
 });
 
 test('the shards together run each long file once', () => {

@@ -1,5 +1,5 @@
 // Mail in the web UI, on the sample company and with a real relay.
-// Long: it needs aiosmtpd.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

@@ -1,5 +1,5 @@
 // The address of a person of single sign-on, with a real provider that verifies none. The tests build on each other.
-// Long: it needs aiosmtpd.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

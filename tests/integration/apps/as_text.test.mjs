@@ -1,5 +1,4 @@
 // Buttons, interactions and private answers in IRC, MCP and raftogramctl.
-// Long: it hashes passwords, and waits for IRC clients.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bearer } from '../lib/accounts.mjs';

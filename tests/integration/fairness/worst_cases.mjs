@@ -752,3 +752,6 @@ async function confirmationCode(member) {
 
 /** Removals come last, or the space that they free would hide another case's growth. */
 export const WORST_CASES = { ...accounts, ...reads, ...hooks, ...writes, ...removals };
+
+/** @type {(name: string) => string} */
+export const methodOf = (name) => name.split(' ')[0];

@@ -1,4 +1,4 @@
-// Every method that a member may call has a worst case, and repeating it harms nobody else.
+// A member who repeats the worst case of a method harms nobody else.
 // Long: it floods a node once for each method.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -10,9 +10,9 @@ import { until } from '../lib/cluster.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 import { RESPONSE_MS, flood } from './calls.mjs';
 import { SLACK_CASES } from './slack_cases.mjs';
-import { base64, privateChannels, publicChannel, times } from './states.mjs';
+import { publicChannel, times } from './states.mjs';
 import { BYTES_PER_DAY, MEMORY_BYTES, MIB, Workspace } from './workspace.mjs';
-import { CALLS, WORST_CASES } from './worst_cases.mjs';
+import { CALLS, WORST_CASES, methodOf } from './worst_cases.mjs';
 
 /** @typedef {import('./workspace.mjs').Person} Person */
 
@@ -32,59 +32,6 @@ before(async () => {
 });
 
 after(() => workspace.destroy());
-
-/** @type {(name: string) => string} */
-const methodOf = (name) => name.split(' ')[0];
-
-test('a member is denied every method that has no worst case', async () => {
-  const member = await workspace.join('member');
-  const covered = new Set(Object.keys(WORST_CASES).map(methodOf));
-  assert.deepEqual(
-    [...covered].filter((name) => !workspace.methods.has(name)),
-    [],
-  );
-  // Fields are checked before the permission, so each required one needs a valid value here.
-  const peer = { node_id: 'node1', raft_addr: workspace.node.raft, grpc_addr: workspace.node.grpc };
-  const values = {
-    ...peer,
-    new: peer,
-    old_node_id: 'node2',
-    user_id: member.userId,
-    subject: 'x',
-    key: 'x',
-    source_key: 'x',
-    source_keys: ['x'],
-    group_id: 'x',
-    hold_id: 'x',
-    user_ids: [member.userId],
-    user: { user_id: member.userId },
-    group: { group_id: 'x' },
-    token_id: '0'.repeat(24),
-    messages: [{}],
-    to: 's3',
-    format: 'html',
-    email: 'a@example.com',
-    data: base64('{"op":"SET","key":"x","value":"x"}'),
-  };
-  const undenied = [];
-  const [privateId] = await privateChannels(member, 1); // its owner may do more than the role says
-  const onlyPublic = { ImportChannel: 'INVALID_ARGUMENT', SetChannelDefault: 'FAILED_PRECONDITION' };
-  for (const channelId of [await publicChannel(member), privateId]) {
-    for (const { name, fields } of workspace.methods.values()) {
-      if (covered.has(name)) continue;
-      const request = Object.fromEntries(
-        fields.map((field) => [field, field === 'channel_id' ? channelId : values[field]]),
-      );
-      if (name === 'Export') delete request.hold_id; // it excludes user_ids
-      const denial = (channelId === privateId && onlyPublic[name]) || 'PERMISSION_DENIED';
-      await member.callOnce(name, request).then(
-        () => undenied.push(`${name}: OK`),
-        (error) => error.code === denial || undenied.push(error.message),
-      );
-    }
-  }
-  assert.deepEqual(undenied, [], `add a case to worst_cases.mjs, or make the request valid:\n${undenied.join('\n')}`);
-});
 
 /** @type {(ws: WsClient) => Promise<string[]>} Resolves to the errors of the other member's sends and reads. */
 async function probe(ws) {

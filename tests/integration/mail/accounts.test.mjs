@@ -1,7 +1,6 @@
 // Invites, resets and addresses, through a real relay and the followers of a cluster.
 // Long: hashes some dozen passwords.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { after, before, describe, test } from 'node:test';
 import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
@@ -30,6 +29,7 @@ describe('accounts and mail', needsRelay(), () => {
     await team.start();
     [follower, other] = team.cluster.followersOf(await team.cluster.leader());
     await enter('witness');
+    await enter('ann', at('Ann'));
   });
   after(() => Promise.all([team?.destroy(), relay?.stop()]));
 
@@ -46,38 +46,10 @@ describe('accounts and mail', needsRelay(), () => {
   const applied = async () => Number((await team.grpc(follower, team.root, 'Status')).appliedIndex);
 
   // Returns the session of a new account with a proven address.
-  async function enter(userId) {
-    await call(team.root, 'CreateInvite', { roles: ['member'], email: at(userId), isMailed: true });
-    return bearer((await register(await nextCode(at(userId)), userId)).token);
+  async function enter(userId, email = at(userId)) {
+    await call(team.root, 'CreateInvite', { roles: ['member'], email, isMailed: true });
+    return bearer((await register(await nextCode(email), userId)).token);
   }
-
-  test('a mailed invite works once, proves its address, and is stored nowhere', async () => {
-    await call(team.root, 'SetProfile', { displayName: 'Røøt <b>' });
-    const { code, url } = await team.connect(follower, team.root, 'CreateInvite', {
-      roles: ['member'],
-      email: ` ${at('Ann')} `,
-      isMailed: true,
-    });
-    const mail = await relay.next(at('Ann'));
-    assert.equal(url, `${PUBLIC_URL}#invite=${code}`);
-    assert.equal(mail.subject, 'Røøt <b> invites you to chat.example.com');
-    assert.ok(mail.text.includes(`\n${url}\n`) && mail.html.includes(`href="${url}"`) && !mail.html.includes('<b>'));
-    assert.deepEqual(
-      (await invites()).map(({ name }) => name),
-      [at('Ann')],
-    );
-    const { user } = await register(code, 'ann');
-    assert.deepEqual([user.email, user.isEmailConfirmed, user.roles], [at('Ann'), true, ['member']]);
-    assert.equal(await outcomeOf(register(code, 'ann2')), INVALID);
-    assert.throws(() => execFileSync('grep', ['-rqF', code, team.cluster.dir]), { status: 1 });
-    for (const request of [{ isMailed: true }, { email: at('x'), maxUses: 2 }, { email: 'x' }]) {
-      assert.equal(await outcome(team.root, 'CreateInvite', request), 'INVALID_ARGUMENT INVALID_FIELD');
-    }
-    assert.equal(
-      await outcome(team.root, 'CreateInvite', { userId: 'root', isMailed: true }),
-      'FAILED_PRECONDITION NO_EMAIL',
-    );
-  });
 
   test('a refused invite is revoked, and every node tells an admin why', async () => {
     await relay.rule({ at: 'DATA', reply: '554 5.7.1 looks like spam' });

@@ -1,5 +1,5 @@
 // Mail and Web Push in a cluster that grows with init -add-node.
-// Long: needs aiosmtpd.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

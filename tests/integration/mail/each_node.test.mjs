@@ -1,5 +1,5 @@
 // raftogramctl mail test tries the settings of the node that it is given.
-// Long: it needs a mail relay.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Team } from '../lib/accounts.mjs';

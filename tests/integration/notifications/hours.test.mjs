@@ -1,5 +1,4 @@
 // Hours hold back Web Push, and raftogramctl sets them.
-// Long: it waits for pushes.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../lib/cluster.mjs';

@@ -1,5 +1,4 @@
 // Repeating messages on one node. tests/unit/services/scheduled has their calendar.
-// Long: it waits for the leader's job on many days, and restarts the node.
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 // What the owner and the audit log learn of a second factor.
-// Long: it needs a relay.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
