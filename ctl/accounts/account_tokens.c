@@ -6,6 +6,7 @@
 #include "cli/complain.h"
 #include "cli/field.h"
 #include "cli/flags.h"
+#include "cli/output.h"
 #include "people/leavers.h"
 
 #include <string.h>
@@ -70,6 +71,7 @@ static int create(struct cluster *cluster, const struct arguments *arguments)
         complain("the bot's id is empty; see raftogramctl token -h");
         return EXIT_USAGE;
     }
+    output_make_private();
     Raftogram__V1__CreateTokenRequest request = RAFTOGRAM__V1__CREATE_TOKEN_REQUEST__INIT;
     request.name = arguments->operands[1];
     request.user_id = field_of_text(bot);

@@ -5,6 +5,7 @@
 #include "base/text_file.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "cli/output.h"
 #include "cli/text.h"
 #include "client/pager.h"
 #include "mail/invite_run.h"
@@ -103,6 +104,7 @@ int unclaimed_invite(struct cluster *cluster, const struct arguments *arguments)
     if (code != 0) {
         return code;
     }
+    output_make_private();
     if (!arguments->is_json) {
         puts(is_mailing(arguments) ? "user,name,email,link,mail" : "user,name,email,link");
     }

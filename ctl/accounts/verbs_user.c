@@ -5,6 +5,7 @@
 #include "cli/action.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "cli/output.h"
 #include "cli/prompt.h"
 #include "client/pager.h"
 #include "guests/guests.h"
@@ -55,6 +56,7 @@ static int create_invite(struct cluster *cluster, const struct arguments *argume
     if (code != 0) {
         return code;
     }
+    output_make_private();
     Raftogram__V1__CreateInviteRequest request = RAFTOGRAM__V1__CREATE_INVITE_REQUEST__INIT;
     request.roles = roles.names;
     request.n_roles = roles.count;

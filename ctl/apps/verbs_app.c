@@ -5,6 +5,7 @@
 #include "cli/action.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "cli/output.h"
 #include "cli/plural.h"
 #include "raftogram/v1/messaging.pb-c.h"
 #include "verbs.h"
@@ -200,6 +201,7 @@ static void print_variables(const Raftogram__V1__CreateTokenResponse *response)
 
 static int create_token(struct cluster *cluster, const struct arguments *arguments, char *bot_id)
 {
+    output_make_private();
     Raftogram__V1__CreateTokenRequest request = RAFTOGRAM__V1__CREATE_TOKEN_REQUEST__INIT;
     request.name = field_of_text("app");
     request.user_id = bot_id;
@@ -324,8 +326,8 @@ const struct verb verb_app = {
         "would send the token to slack.com: add prints how to point them here.\n"
         "\n"
         "Examples:\n"
-        "  (umask 077; raftogramctl app add deployer -name Deploy > deployer.env)\n"
-        "  (umask 077; raftogramctl app add -manifest manifest.yaml > app.env)\n"
+        "  raftogramctl app add deployer -name Deploy > deployer.env\n"
+        "  raftogramctl app add -manifest manifest.yaml > app.env\n"
         "  raftogramctl app set deployer \"deploy:SERVICE:Deploys a service\" rollback\n",
     .operands_min = 1,
     .operands_max = ARGUMENTS_OPERANDS_MAX,

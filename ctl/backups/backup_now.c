@@ -6,6 +6,7 @@
 #include "base/proto_builder.h"
 #include "cli/complain.h"
 #include "cli/output.h"
+#include "cli/prompt.h"
 #include "cluster/statuses.h"
 #include "json/json.h"
 
@@ -231,6 +232,11 @@ int backup_now(struct cluster *cluster, const struct arguments *arguments)
 
 int backup_own(struct cluster *cluster, const struct arguments *arguments)
 {
-    return run(
-        &(struct request){.cluster = cluster, .arguments = arguments, .takes_ownership = true});
+    if (!prompt_has_yes(arguments)) {
+        complain("this lets this cluster prune all backups of its series for good, also those of "
+                 "its original or of a copy");
+    }
+    struct request request = {.cluster = cluster, .arguments = arguments, .takes_ownership = true};
+    const int code = prompt_require_yes(arguments, "nothing was changed");
+    return code != 0 ? code : run(&request);
 }

@@ -65,11 +65,12 @@ static int decide_end(const struct pruning *pruning, bool *ends)
         return EXIT_REFUSED;
     }
     const struct series_info *successor = is_meant ? find_successor(pruning) : NULL;
-    const bool has_yes = (arguments->options & OPTION(YES)) != 0;
+    const bool has_yes = prompt_has_yes(arguments);
     if (is_meant && has_yes && successor == NULL) {
         complain("%s is no former series: none here has a later intact backup of the same chat "
-                 "for this configuration's key. Run raftogramctl backup now first, or leave out "
-                 "-yes. If it is another chat's, delete its folder yourself",
+                 "for this configuration's key. Run raftogramctl backup now first. To keep its "
+                 "newest backup, give -before the time of that one. If it is another chat's, "
+                 "delete its folder yourself",
                  session->cluster_id);
         return EXIT_REFUSED;
     }
@@ -161,14 +162,14 @@ static int confirm_before(const struct pruning *pruning)
     const struct series_session *session = pruning->session;
     size_t count = 0;
     for (size_t i = 0; i + 1 < session->count; i++) {
-        count += session->entries[i].unix_ms < pruning->keep.before_ms;
+        count += may_be_earlier(pruning, session->entries[i].unix_ms);
     }
-    if (count == 0 || !prompt_is_attended(session->arguments)) {
+    if (count == 0 || prompt_has_yes(session->arguments)) {
         return 0;
     }
     complain("this removes up to %zu of the %zu backups for good, intact ones too", count,
              session->count);
-    return prompt_confirm("nothing was removed");
+    return prompt_require_yes(session->arguments, "nothing was removed");
 }
 
 static int remove_backups(const struct pruning *pruning, bool ends)
@@ -242,7 +243,7 @@ static int prune(struct series_session *session)
 
 int series_prune(struct cluster *cluster, const struct arguments *arguments)
 {
-    const bool wants_end = arguments->cluster_id != NULL && (arguments->options & OPTION(YES)) != 0;
+    const bool wants_end = arguments->cluster_id != NULL && prompt_has_yes(arguments);
     if (wants_end && (arguments->options & OPTION(BEFORE)) == 0) {
         complain("-yes ends a series only with -before TIME; nothing was removed");
         return EXIT_USAGE;

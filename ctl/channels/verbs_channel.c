@@ -289,7 +289,7 @@ static bool is_tighter(uint64_t limit, uint64_t former)
     return limit != 0 && (former == 0 || limit < former);
 }
 
-static int confirm_limits(const Raftogram__V1__Channel *channel,
+static int confirm_limits(const struct arguments *arguments, const Raftogram__V1__Channel *channel,
                           const Raftogram__V1__Retention *limits)
 {
     static const Raftogram__V1__Retention none = RAFTOGRAM__V1__RETENTION__INIT;
@@ -311,7 +311,8 @@ static int confirm_limits(const Raftogram__V1__Channel *channel,
         accounts_say(stderr, "%s is over that limit. This removes its oldest messages for good.",
                      channel->channel_id);
     }
-    return cuts_by_age || cuts_by_count || cuts_by_size ? prompt_confirm("nothing was changed") : 0;
+    const bool cuts = cuts_by_age || cuts_by_count || cuts_by_size;
+    return cuts ? prompt_require_yes(arguments, "nothing was changed") : 0;
 }
 
 /* Limits that are not named stay: the service takes a retention as a whole. */
@@ -334,8 +335,9 @@ static int run_update(struct cluster *cluster, const struct arguments *arguments
         retention = *channel->retention;
     }
     channel_set_retention(arguments, &retention);
-    code =
-        channel != NULL && prompt_is_attended(arguments) ? confirm_limits(channel, &retention) : 0;
+    code = channel != NULL && !prompt_has_yes(arguments)
+               ? confirm_limits(arguments, channel, &retention)
+               : 0;
     if (code != 0) {
         return code;
     }
@@ -482,10 +484,10 @@ const struct verb verb_channel = {
         "    -metadata KEY=VALUE       an entry of its metadata; may be repeated\n"
         "    -shares-reads             its members see how far the others have read\n"
         "  update CHANNEL            changes its name or limits\n"
-        "    -yes                      does not ask on a terminal before a limit removes messages\n"
         "  purge CHANNEL N|all       removes the messages up to sequence N, or all\n"
         "  delete CHANNEL            removes it with all that is in it, also from the trash\n"
-        "    -yes                      purge and delete do not ask; needed without a terminal\n"
+        "    -yes                      these three do not ask before they remove messages;\n"
+        "                              needed without a terminal\n"
         "  trash CHANNEL             hides it from everybody, and deletes it after defaults.trash\n"
         "  restore CHANNEL           brings it back from the trash\n"
         "  trashed                   lists the channels that you could restore\n"

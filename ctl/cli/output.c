@@ -7,10 +7,13 @@
 #include "cli/text.h"
 #include "json/json.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 /* ---- tables ---- */
 
@@ -156,5 +159,22 @@ void output_format_seconds(uint64_t seconds, char *out, size_t size)
         snprintf(out, size, "%lluh%llum", s / 3600, s / 60 % 60);
     } else {
         snprintf(out, size, "%llud%lluh", s / 86400, s / 3600 % 24);
+    }
+}
+
+/* ---- secrets ---- */
+
+void output_make_private(void)
+{
+    struct stat status;
+    if (fstat(STDOUT_FILENO, &status) != 0 || !S_ISREG(status.st_mode)) {
+        return;
+    }
+    const bool is_open_to_all = (status.st_mode & S_IRWXO) != 0;
+    const bool is_open_to_own_group = (status.st_mode & S_IRWXG) != 0 && status.st_gid == getegid();
+    if ((is_open_to_all || is_open_to_own_group) &&
+        fchmod(STDOUT_FILENO, status.st_mode & S_IRWXU) != 0) {
+        complain("warning: the output is secret, but its file cannot be made private: %s",
+                 strerror(errno));
     }
 }

@@ -41,6 +41,10 @@ void output_json_text(const char *text);
  * with a comma. It may be NULL. */
 void output_json(const ProtobufCMessage *message, const char *before);
 
+/* Call before printing a secret: if stdout is a regular file, takes away the access of others. A
+ * group that the file was given on purpose keeps its access. Warns if that fails. */
+void output_make_private(void);
+
 /* Writes a time in UTC, to the second. */
 void output_format_time(uint64_t unix_ms, char *out, size_t size);
 /* Writes a duration in its two largest units, such as "3h20m". */

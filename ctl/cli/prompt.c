@@ -63,10 +63,15 @@ int prompt_line(const char *label, struct buf *out)
     }
 }
 
+bool prompt_has_yes(const struct arguments *arguments)
+{
+    return (arguments->options & OPTION(YES)) != 0;
+}
+
 bool prompt_is_attended(const struct arguments *arguments)
 {
-    return (arguments->options & OPTION(YES)) == 0 && !arguments->is_json &&
-           prompt_has_terminal() && isatty(STDERR_FILENO) == 1;
+    return !prompt_has_yes(arguments) && !arguments->is_json && prompt_has_terminal() &&
+           isatty(STDERR_FILENO) == 1;
 }
 
 int prompt_confirm(const char *refusal)
@@ -90,7 +95,7 @@ int prompt_confirm(const char *refusal)
 
 int prompt_require_yes(const struct arguments *arguments, const char *refusal)
 {
-    if ((arguments->options & OPTION(YES)) != 0) {
+    if (prompt_has_yes(arguments)) {
         return 0;
     }
     if (!prompt_has_terminal() || isatty(STDERR_FILENO) != 1) {

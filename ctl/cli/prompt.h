@@ -25,12 +25,14 @@ bool prompt_has_terminal(void);
 /* Reads one line from the terminal, with echo. */
 [[nodiscard]] int prompt_line(const char *label, struct buf *out);
 
-/* Whether to ask before a step that cannot be undone. A script that passes -yes, redirects its
- * input or its errors, or reads JSON is never asked. */
+bool prompt_has_yes(const struct arguments *arguments);
+/* Whether to ask a question that may be left out. A script that passes -yes, redirects its input or
+ * its errors, or reads JSON is never asked. */
 bool prompt_is_attended(const struct arguments *arguments);
 /* Asks whether to go on. `refusal` is the error message for any reply but yes. */
 [[nodiscard]] int prompt_confirm(const char *refusal);
-/* The same unless -yes is given, for an action that a script must not take without that flag. */
+/* The same unless -yes is given, and a usage error without a terminal. Use this for whatever
+ * destroys data for good. */
 [[nodiscard]] int prompt_require_yes(const struct arguments *arguments, const char *refusal);
 
 /* Reads passwords from `path`, one a line. If it is NULL or "-", reads them from stdin, where a

@@ -385,6 +385,9 @@ int backup_save(struct cluster *cluster, const struct arguments *arguments, cons
         complain("a backup is no text for a terminal: redirect stdout, or name a file");
         return EXIT_USAGE;
     }
+    if (is_stdout(&save)) {
+        output_make_private();
+    }
     int code = stop_catch();
     if (code == 0) {
         code = is_stdout(&save) ? write_stream(&saving, STDOUT_FILENO)

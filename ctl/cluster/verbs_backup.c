@@ -57,6 +57,7 @@ static int run_file(const char *what, const char *path, const char *files_path,
     if (strcmp(what, "verify") == 0) {
         rc = check(&backup, error, sizeof(error));
     } else if (strcmp(what, "export") == 0) {
+        output_make_private();
         rc = backup_export(&backup, files_path, arguments->is_all, error, sizeof(error));
     }
     if (rc != 0) {
@@ -104,7 +105,7 @@ static int run_backup(struct cluster *cluster, const struct arguments *arguments
 {
     static const struct action actions[] = {
         {"now", "", 0, 0, 0, backup_now},
-        {"own", "", 0, 0, 0, backup_own},
+        {"own", "", 0, 0, OPTION(YES), backup_own},
         {"series", "", 0, 0, 0, backup_series},
         {"save", "FILE|-", 1, 1, OPTION(ALL) | OPTION(FILES) | OPTION(WITHOUT_S3_FILES),
          run_on_file},
@@ -174,7 +175,8 @@ const struct verb verb_backup = {
         "  -before TIME  prune also removes all earlier backups, except the newest intact one.\n"
         "                With -cluster, it offers to end that series entirely, if another series\n"
         "                there has a newer intact backup\n"
-        "  -yes          prune does not ask on a terminal; with -cluster, it ends that series\n"
+        "  -yes          own and prune -before do not ask; needed without a terminal. With\n"
+        "                -cluster and a TIME after all its backups, prune ends that series\n"
         "  -skip-damaged fetch writes all that can be read, names what is lost, and exits with 4\n"
         "  -without-s3-files\n"
         "                save writes only the descriptions of files in S3, not their contents\n"

@@ -22,7 +22,7 @@ static void report(const char *node_id, const Raftogram__V1__CompactResponse *re
     const uint64_t count = response->deleted_object_count;
     if (count > 0) {
         complain("%s: deleted %" PRIu64 " removed or moved file%s from S3, which earlier backups "
-                 "can no longer restore: take a new backup",
+                 "cannot restore if they were saved with -without-s3-files or by 0.4.0 or earlier",
                  node_id, count, plural(count));
     }
 }
@@ -155,7 +155,7 @@ const struct verb verb_compact = {
         "more is free, and after a purge that leaves it full.\n"
         "\n"
         "It also deletes the objects of removed files from S3, without waiting for keep_deleted.\n"
-        "Earlier backups cannot restore those files any more.\n"
+        "A backup saved with -without-s3-files, or by 0.4.0 or earlier, then lacks those files.\n"
         "\n"
         "It connects to every member's own address, so it does not work with -forward.\n"
         "\n"

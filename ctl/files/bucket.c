@@ -8,6 +8,7 @@
 #include "cli/complain.h"
 #include "cli/output.h"
 #include "cli/plural.h"
+#include "cli/prompt.h"
 #include "client/pager.h"
 
 #include <inttypes.h>
@@ -168,11 +169,25 @@ int bucket_verify(struct cluster *cluster, const struct arguments *arguments)
     return report_damage(&verified);
 }
 
+static int confirm_owning(const struct arguments *arguments)
+{
+    if (prompt_has_yes(arguments)) {
+        return 0;
+    }
+    accounts_say(stderr, "This lets this cluster delete objects from the bucket for good. If it is "
+                         "a restored or copied one, the original must be gone, or loses files.");
+    return prompt_require_yes(arguments, "nothing was changed");
+}
+
 int bucket_own(struct cluster *cluster, const struct arguments *arguments)
 {
+    int code = confirm_owning(arguments);
+    if (code != 0) {
+        return code;
+    }
     SCOPED_PROTO Raftogram__V1__OwnFilesResponse *response = NULL;
-    int code = CLUSTER_CALL(cluster, CALL_REPEATABLE, "OwnFiles", NULL, &response,
-                            .attempt_ms_min = MOVE_TIMEOUT_MS);
+    code = CLUSTER_CALL(cluster, CALL_REPEATABLE, "OwnFiles", NULL, &response,
+                        .attempt_ms_min = MOVE_TIMEOUT_MS);
     if (code != 0) {
         return code;
     }

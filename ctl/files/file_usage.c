@@ -42,7 +42,7 @@ int file_usage_list(struct cluster *cluster, const struct arguments *arguments)
 
 static int confirm_purge(const struct arguments *arguments)
 {
-    if (!prompt_is_attended(arguments)) {
+    if (prompt_has_yes(arguments)) {
         return 0;
     }
     char since[64] = "";
@@ -51,7 +51,7 @@ static int confirm_purge(const struct arguments *arguments)
     }
     accounts_say(stderr, "This deletes all files of %s%s%s for good, also in private channels.",
                  arguments->operands[1], since[0] != '\0' ? " since " : "", since);
-    return prompt_confirm("nothing was deleted");
+    return prompt_require_yes(arguments, "nothing was deleted");
 }
 
 int file_usage_purge(struct cluster *cluster, const struct arguments *arguments)

@@ -190,7 +190,7 @@ static int run_file(struct cluster *cluster, const struct arguments *arguments)
         {"purge", "USER", 1, 1, OPTION(SINCE) | OPTION(YES), file_usage_purge},
         {"move", "s3 or store", 1, 1, 0, bucket_move},
         {"verify", "no argument", 0, 0, OPTION(QUICK), bucket_verify},
-        {"own", "no argument", 0, 0, 0, bucket_own},
+        {"own", "no argument", 0, 0, OPTION(YES), bucket_own},
     };
     const struct action *action =
         action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
@@ -228,13 +228,13 @@ const struct verb verb_file = {
             "  usage       who holds the file quota, largest first (-limit N); needs `users`\n"
             "  purge USER  deletes a person's files in all channels, for good; their messages\n"
             "              stay. -since TIME spares earlier files. Needs `users`\n"
-            "  -yes        purge does not ask first on a terminal\n"
             "  move s3     moves all files from the store to the bucket of files.s3, while they\n"
             "              are served; `move store` moves them back. Run it again to resume\n"
             "  verify      reads every file in S3, and lists the missing and damaged ones\n"
             "  -quick      read only the last byte of each\n"
             "  own         makes this cluster the only one that deletes objects, and checks\n"
             "              them as -quick does. These three need `operate`\n"
+            "  -yes        purge and own do not ask; needed without a terminal\n"
             "\n"
             "history, tail and search show the ids. If its node is lost, a download resumes at\n"
             "another. The file appears only when it is complete and its SHA-256 is correct.\n"

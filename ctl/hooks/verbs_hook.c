@@ -7,6 +7,7 @@
 #include "cli/action.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "cli/output.h"
 #include "client/input.h"
 #include "client/pager.h"
 #include "raftogram/v1/hooks.pb-c.h"
@@ -134,6 +135,7 @@ static int run_add(struct cluster *cluster, const struct arguments *arguments)
         complain("hook add -all-conversations wants NAME and URL, and no CHANNEL");
         return EXIT_USAGE;
     }
+    output_make_private();
     if (!is_for_all(arguments) && arguments->operand_count == 3) {
         if ((arguments->options & OPTION(FORMAT)) != 0) {
             complain("-format is for an outgoing hook: give its URL after the name");

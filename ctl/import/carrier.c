@@ -419,6 +419,7 @@ int carrier_carry(struct carrier *carrier, const char *channel_id, const struct 
         size = file->size_bytes;
         importer->report.downloads++;
     } else {
+        importer->report.has_used_link_token |= slack_find_token(file->url).size > 0;
         code = download(carrier, file, &size, out);
     }
     if (code != 0 || out->reason[0] != '\0') {

@@ -49,9 +49,47 @@ static bool explain_opening(const struct importer *importer)
     return opened != NULL;
 }
 
+/* Returns a public channel of a workspace that no earlier run has imported as public, or NULL. */
+static const struct source_conversation *find_new_workspace(const struct importer *importer)
+{
+    const struct source_conversation *first = NULL; /* of the workspace that is being checked */
+    bool is_open = true;
+    for (size_t i = 0; i < importer->contents->conversation_count; i++) {
+        const struct source_conversation *channel = importer->contents->conversations[i];
+        if (channel->kind != SOURCE_PUBLIC || channel->workspace_number == 0) {
+            continue;
+        }
+        if (first == NULL || first->workspace_number != channel->workspace_number) {
+            if (!is_open) {
+                return first;
+            }
+            first = channel;
+            is_open = false;
+        }
+        is_open |= importer->channels[i].was_public;
+    }
+    return is_open ? NULL : first;
+}
+
+static bool explain_workspaces(const struct importer *importer)
+{
+    const bool keeps_access = (importer->arguments->options & OPTION(KEEP_ACCESS)) != 0;
+    /* The real run does not look for earlier imports: its rehearsal has. */
+    const struct source_conversation *opened =
+        importer->is_dry_run && !keeps_access ? find_new_workspace(importer) : NULL;
+    char label[IMPORT_LABEL_BYTES];
+    if (opened != NULL) {
+        complain("this is the export of an Enterprise Grid organization, and the people of all its "
+                 "workspaces could read each other's public channels, such as \"%s\". To import "
+                 "them as private ones, add -private; to open them to all, add -keep-access",
+                 import_channel_label(opened, label));
+    }
+    return opened != NULL;
+}
+
 bool exposure_explain(struct importer *importer)
 {
-    if (explain_opening(importer)) {
+    if (explain_opening(importer) || explain_workspaces(importer)) {
         return true;
     }
     bool has_meeting = false;

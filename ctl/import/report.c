@@ -155,8 +155,19 @@ void report_print(struct report *report, bool is_dry_run, const char *web_url)
         puts("\nThis was a dry run: nothing was changed.");
     } else if (!report->is_of_backup || report->added.users > 0) {
         puts("\nNew accounts have no password. To print a link for each person:\n"
-             "  (umask 077; raftogramctl invite -unclaimed > invites.csv)\n"
+             "  raftogramctl invite -unclaimed > invites.csv\n"
              "With single sign-on, auth.oidc.link_verified_email lets them in by their address.");
+    }
+}
+
+void report_print_reminder(const struct report *report, FILE *file)
+{
+    if (report->has_used_link_token) {
+        (void)fputs(
+            "\nWhoever has this export can download its files, with the token in its links.\n"
+            "Once you have all files, revoke that token at "
+            "https://WORKSPACE.slack.com/services/export\n",
+            file);
     }
 }
 

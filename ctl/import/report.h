@@ -4,6 +4,8 @@
 
 #include "cli/output.h"
 
+#include <stdio.h>
+
 #define REPORT_REASON_BYTES 160
 #define REPORT_EXAMPLE_BYTES 256
 
@@ -48,7 +50,8 @@ struct report {
     uint64_t reactions;
     uint64_t files;
     uint64_t emoji;
-    const char *emoji_note; /* static; why none were tried, or NULL */
+    const char *emoji_note;   /* static; why none were tried, or NULL */
+    bool has_used_link_token; /* one that the export itself holds */
 
     struct additions added;
     struct space_report space;
@@ -79,6 +82,8 @@ void report_add_removal(struct report *report, const char *user_id, const char *
 
 void report_print(struct report *report, bool is_dry_run, const char *web_url);
 void report_print_json(const struct report *report, bool is_dry_run);
+/* Says what the admin still has to do about the export itself, if anything. */
+void report_print_reminder(const struct report *report, FILE *file);
 void report_finish(struct report *report);
 
 #endif

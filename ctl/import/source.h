@@ -61,6 +61,9 @@ struct source_conversation {
     const char *topic;        /* in markup: the topic and the purpose, joined */
     bool has_id;              /* the source has generated the key, which is not a name */
     bool is_archived;
+    /* For a public channel in an export of several workspaces: which one lists it, from 1. Those of
+     * one workspace follow each other. Otherwise 0. */
+    size_t workspace_number;
     bool shares_reads;                          /* from a backup */
     struct bytes metadata;                      /* the same: chat/metadata/metadata.h */
     const struct source_person *creator;        /* NULL: unknown */

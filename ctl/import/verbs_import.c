@@ -170,6 +170,7 @@ static int print_report(struct importer *importer)
     } else {
         report_print(report, importer->is_dry_run, buf_text(&importer->web_url));
     }
+    report_print_reminder(report, importer->arguments->is_json ? stderr : stdout);
     (void)fflush(stdout);
     if (report->is_incomplete) {
         return importer_fail_without_memory();
@@ -361,7 +362,8 @@ const struct verb verb_import = {
         "  -team NAME              the team, if a Mattermost export has several\n"
         "  -private                import public channels as private ones, with their members\n"
         "  -keep-access            only name those who have left or become guests, and leave\n"
-        "                          open the channels that have become private\n"
+        "                          open the channels that have become private, or that are\n"
+        "                          public in only one of several workspaces\n"
         "  -files-token-file FILE  a token for emoji, and for files whose links have none\n"
         "  -files-origin URL,...   the hosts that get this token\n"
         "                          (default https://files.slack.com)\n"

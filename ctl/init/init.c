@@ -3,6 +3,7 @@
 #include "base/base64.h"
 #include "base/random.h"
 #include "cli/complain.h"
+#include "cli/output.h"
 #include "init/init_acme.h"
 #include "init/init_backups.h"
 #include "init/init_config.h"
@@ -552,6 +553,9 @@ static int report(struct init *init, const struct arguments *arguments)
         .has_backup_credentials = init->backups.credentials.size > 0,
         .has_backup_key = init->backups.key.size > 0,
     };
+    if (result.setup_code != NULL) {
+        output_make_private();
+    }
     if (arguments->is_json) {
         return init_steps_print_json(&result);
     }

@@ -233,7 +233,7 @@ static int erase(struct cluster *cluster, const struct arguments *arguments)
 
 static int confirm_erasure(const struct arguments *arguments)
 {
-    if (!prompt_is_attended(arguments)) {
+    if (prompt_has_yes(arguments)) {
         return 0;
     }
     accounts_say(
@@ -241,7 +241,7 @@ static int confirm_erasure(const struct arguments *arguments)
         arguments->operands[1],
         (arguments->options & OPTION(MESSAGES)) != 0 ? ", and all their texts, reactions and files"
                                                      : "");
-    return prompt_confirm("nothing was erased");
+    return prompt_require_yes(arguments, "nothing was erased");
 }
 
 int leavers_erase(struct cluster *cluster, const struct arguments *arguments)

@@ -292,15 +292,6 @@ static int show_preview(struct cluster *cluster, const struct arguments *argumen
     return 0;
 }
 
-static int confirm(const struct arguments *arguments)
-{
-    static const char refusal[] = "the policy was not changed";
-    if (arguments->delay != NULL && strcmp(arguments->delay, "now") == 0) {
-        return prompt_require_yes(arguments, refusal);
-    }
-    return prompt_is_attended(arguments) ? prompt_confirm(refusal) : 0;
-}
-
 /* What is not named stays: the service takes a policy as a whole. */
 static int run_set(struct cluster *cluster, const struct arguments *arguments)
 {
@@ -321,7 +312,9 @@ static int run_set(struct cluster *cluster, const struct arguments *arguments)
     if (code != 0 || (arguments->options & OPTION(DRY_RUN)) != 0) {
         return code;
     }
-    code = deletes_more(change.ages_ms, view.present_ms) ? confirm(arguments) : 0;
+    code = deletes_more(change.ages_ms, view.present_ms)
+               ? prompt_require_yes(arguments, "the policy was not changed")
+               : 0;
     return code != 0 ? code : save(cluster, arguments, &change);
 }
 
@@ -350,7 +343,7 @@ const struct verb verb_retention = {
         "                   6w or 2y (365 days each). Other kinds stay, also if they are pending\n"
         "    -delay D         when a shorter age takes effect: like an age, or now (default 7d)\n"
         "    -dry-run         only says what would be deleted, and when\n"
-        "    -yes             does not ask; -delay now needs it without a terminal\n"
+        "    -yes             does not ask; a shorter age needs it without a terminal\n"
         "  cancel           takes back what is pending\n"
         "\n"
         "A longer age applies at once. All pending ages share one date, which only -delay brings\n"

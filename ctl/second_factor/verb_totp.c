@@ -3,6 +3,7 @@
 #include "cli/action.h"
 #include "cli/complain.h"
 #include "cli/field.h"
+#include "cli/output.h"
 #include "cli/prompt.h"
 #include "client/pager.h"
 #include "second_factor/code.h"
@@ -80,6 +81,7 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
 
 static int confirm(struct cluster *cluster, const char *typed, bool is_json)
 {
+    output_make_private();
     Raftogram__V1__ConfirmTotpRequest request = RAFTOGRAM__V1__CONFIRM_TOTP_REQUEST__INIT;
     request.code = field_of_text(typed);
     SCOPED_PROTO Raftogram__V1__ConfirmTotpResponse *response = NULL;
@@ -125,6 +127,7 @@ static int read_password(const struct arguments *arguments, struct password *out
 
 static int begin(struct cluster *cluster, const char *password, bool is_json)
 {
+    output_make_private();
     Raftogram__V1__BeginTotpRequest request = RAFTOGRAM__V1__BEGIN_TOTP_REQUEST__INIT;
     request.password = field_of_text(password);
     SCOPED_PROTO Raftogram__V1__BeginTotpResponse *response = NULL;

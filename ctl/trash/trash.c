@@ -92,7 +92,7 @@ int trash_list(struct cluster *cluster, const struct arguments *arguments)
 
 int trash_confirm(const struct arguments *arguments, const char *what, const char *more)
 {
-    if ((arguments->options & OPTION(YES)) != 0) {
+    if (prompt_has_yes(arguments)) {
         return 0;
     }
     accounts_say(stderr, "This removes %s %s for good%s.", what, arguments->operands[1], more);

@@ -30,7 +30,7 @@ async function prepare(t) {
   await original.client(original.nodes[0]).createChannel({ channelId: 'a' });
   const files = [];
   while (files.length < 3) files.push(await attach(original, 'a', randomBytes(10)));
-  await run(original, 'file', 'own');
+  await run(original, 'file', 'own', '-yes');
   const backup = join(original.dir, 'backup');
   const { stderr } = await ctl(['backup', 'save', backup, '-addr', original.nodes[0].grpc], { code: 1 });
   assert.match(stderr, /its release is too old\n.*-without-s3-files/);
@@ -43,7 +43,7 @@ async function prepare(t) {
       (await execute(release.daemon, ['-config', restored.nodes[0].configPath, '-restore', backup])).code,
       0,
     );
-    await run(await start(restored), 'file', 'own');
+    await run(await start(restored), 'file', 'own', '-yes');
     await stop(restored);
     return restored;
   }
@@ -75,7 +75,7 @@ test(`of the clusters that ${release.name} has left on one prefix, only the chos
   const { original, files, restoreAndOwn, deletes } = await prepare(t);
   const [abandoned, chosen] = [await restoreAndOwn(), await restoreAndOwn()];
   assert.equal(await deletes(await startWith(TODAY, original), 0), false);
-  await run(await startWith(TODAY, chosen), 'file', 'own');
+  await run(await startWith(TODAY, chosen), 'file', 'own', '-yes');
   assert.equal(await deletes(await startWith(release, abandoned), 0), false);
   await assertServes(chosen.nodes[0], files);
   assert.equal(await deletes(chosen, 1), true);
@@ -83,6 +83,7 @@ test(`of the clusters that ${release.name} has left on one prefix, only the chos
   const { code, stderr } = await execute(TODAY.ctl, [
     'file',
     'own',
+    '-yes',
     '-addr',
     abandoned.nodes[0].grpc,
     '-timeout',
@@ -100,7 +101,7 @@ test(`beside a node of ${release.name}, either leader deletes, and its \`file ow
   for (const node of upgraded) node.program = TODAY.daemon;
   await start(cluster);
   await cluster.client(await cluster.leader()).createChannel({ channelId: 'a' });
-  await run(cluster, 'file', 'own');
+  await run(cluster, 'file', 'own', '-yes');
   for (let i = 0; i < 3; i++) await attach(cluster, 'a', randomBytes(10));
   assert.equal(store.objects.size, 3);
 
@@ -122,6 +123,6 @@ test(`beside a node of ${release.name}, either leader deletes, and its \`file ow
     await until('the move to be logged', () => readFileSync(join(node.dataDir, 'location'), 'utf8').includes('-moved'));
     await until('the cluster to give up', async () => (await metric(old, 'raftogram_files_s3_unowned')) === 1);
   }
-  await run(cluster, 'file', 'own');
+  await run(cluster, 'file', 'own', '-yes');
   await assertDeletes(upgraded[1], 3);
 });

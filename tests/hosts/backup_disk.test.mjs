@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { CONFIG, tool } from './lib/host.mjs';
-import { printed, recipe } from './lib/manual.mjs';
+import { erasingBackups, printed, recipe } from './lib/manual.mjs';
 import { Network, PASSWORD } from './lib/network.mjs';
 import { download, texts, waitUntilReady } from './lib/operator.mjs';
 
@@ -50,7 +50,7 @@ network.step('what root does to the backups leaves no file that the node cannot 
   await host.asRoot(`find ${BACKUPS}/*/* -type f ! -path '*/catalog/*' ! -path '*/notes/*' -exec truncate -s 20 {} +`);
   assert.match(await shell.type(recipe('operate/backup', 'Backups')[1], { code: 1 }), /0 of \d+ backups are intact/);
   assert.equal(await host.asRoot(`find ${BACKUPS} ! -user raftogram`), '');
-  assert.match(await shell.type(recipe('operate/backup', 'Erased data')[0]), /^removed [1-9]\d*, kept 1,/m);
+  assert.match(await shell.type(erasingBackups()), /^removed [1-9]\d*, kept 1,/m);
   assert.equal(await host.asRoot(`find ${BACKUPS} ! -user raftogram`), '');
   await shell.type(
     `for FILE in own.backup /tmp/other.backup; do sudo raftogramctl backup fetch latest $FILE -config ${CONFIG}; done`,

@@ -2021,8 +2021,8 @@ type isCompactResponse_Objects interface {
 }
 
 type CompactResponse_DeletedObjectCount struct {
-	// Objects of removed or moved files that this call has deleted from S3. Earlier backups cannot
-	// restore those files any more. Absent if there were none.
+	// Objects of removed or moved files that this call has deleted from S3. A backup that was
+	// saved without its files in S3 cannot restore them any more. Absent if there were none.
 	DeletedObjectCount uint64 `protobuf:"varint,2,opt,name=deleted_object_count,json=deletedObjectCount,proto3,oneof"`
 }
 

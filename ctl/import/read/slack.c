@@ -32,6 +32,7 @@ struct slack {
     json_t *workspaces;      /* their folders */
     json_t *own_teams;       /* their ids */
     const char *workspace;   /* the folder that is being read; "": the top */
+    size_t workspace_number; /* of that folder, from 1 */
     json_t *public_names;
     json_t *folders; /* those of the conversations so far */
     enum source_kind kind;
@@ -601,6 +602,9 @@ static void describe_channel(struct slack *slack, const json_t *record)
 static void name_public_channel(struct slack *slack)
 {
     struct source_conversation *channel = slack->conversation;
+    if (slack->is_of_organization && json_object_size(slack->workspaces) != 1) {
+        channel->workspace_number = slack->workspace_number;
+    }
     if (slack->workspace[0] != '\0') {
         reader_note(slack->source, "public channels of one workspace, which are open to all here",
                     channel->name);
@@ -780,6 +784,7 @@ static bool read_conversations(struct slack *slack, const char *workspace)
                  {"mpims.json", SOURCE_DIRECT}};
     bool has_list = false;
     slack->workspace = workspace;
+    slack->workspace_number++;
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
         slack->kind = lists[i].kind;
         has_list |= read_list(slack, lists[i].name, read_conversation);

@@ -156,9 +156,10 @@ bool deleter_delete_all(struct bucket *bucket, struct dispatch_call *call, uint6
     }
     *deleted_count = pass.deleted_count;
     if (pass.deleted_count > 0) {
-        log_warn("files",
-                 "Compact has deleted objects from S3: earlier backups cannot restore their files",
-                 LOG_STR("event", "objects_erased"), LOG_U64("count", pass.deleted_count));
+        log_warn(
+            "files",
+            "Compact has deleted objects from S3, which backups saved without them cannot restore",
+            LOG_STR("event", "objects_erased"), LOG_U64("count", pass.deleted_count));
     }
     /* Objects that are listed only for a late PUT are left to the leader. */
     if (pass.status.code == DISPATCH_OK || !pass.has_waiting) {

@@ -153,7 +153,7 @@ async function runFormat10Steps(run, team) {
     'file usage',
     'file own',
     'file move s3',
-    'file purge ben',
+    'file purge ben -yes',
   ])
     await succeed(line);
   const { hookId } = await team.call('amy', 'CreateIncomingHook', { channelId: team.channels.late, name: 'paused' });
@@ -161,7 +161,7 @@ async function runFormat10Steps(run, team) {
   await team.call('amy', 'SetChannelOwner', { channelId: team.channels.late, userId: 'root' });
   await team.call('root', 'SetDisabled', { userId: 'amy', isDisabled: true });
   await succeed(`hook adopt ${hookId}`, { name: 'hook adopt' });
-  await succeed('user erase gone -messages');
+  await succeed('user erase gone -messages -yes');
 
   const slack = writeSlack(cluster.dir, {
     users: ['sam'],
@@ -267,7 +267,7 @@ async function runFormat13Steps(run) {
   const succeed = succeeding(run);
   for (const line of [
     'retention set direct=25y -dry-run',
-    'retention set direct=25y',
+    'retention set direct=25y -yes',
     'retention show',
     'retention cancel',
     'hold set inquiry -channels team-public,team-shared -name Inquiry',

@@ -77,11 +77,11 @@ test('an older snapshot of the running machine prunes only its own backups, unti
   assert.equal(JSON.parse(stdout).messageCount, '22');
   assert.match(stderr, new RegExp(`taking ${original}[^]*another history ends with ${ids[4]}`));
   assert.match(
-    (await offline(node, ['prune', '-before', new Date().toISOString()], { code: 1 })).stderr,
+    (await offline(node, ['prune', '-yes', '-before', new Date().toISOString()], { code: 1 })).stderr,
     new RegExp(`${original} .*backup own`),
   );
 
-  await ctl(['backup', 'own', '-addr', node.grpc]);
+  await ctl(['backup', 'own', '-yes', '-addr', node.grpc]);
   assert.deepEqual((await statusOf(cluster, node)).histories, []);
   await change(cluster, node);
   assert.equal((await listed(node)).length, 2);

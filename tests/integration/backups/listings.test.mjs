@@ -49,7 +49,7 @@ test('an empty page never hides another cluster in the bucket of the files', asy
   const client = cluster.client(node);
   await assert.rejects(client.call(client.cluster, 'OwnFiles', {}, { patience: 0 }), { code: 14 });
   store.interceptListing = undefined;
-  await ctl(['file', 'own', '-addr', node.grpc]);
+  await ctl(['file', 'own', '-yes', '-addr', node.grpc]);
   assert.notEqual(String(store.objects.get(marker)), token);
 });
 

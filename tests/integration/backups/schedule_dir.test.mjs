@@ -162,7 +162,7 @@ test('an emptied folder counts as an unmounted disk, until that is back or backu
   await until('the pruning', async () => String(await listed(node)) === String(ids), { every: 500 });
 
   renameSync(node.backups, disk);
-  await ctl(['backup', 'own', '-addr', node.grpc]);
+  await ctl(['backup', 'own', '-yes', '-addr', node.grpc]);
   const { error, lastBackupId } = await statusOf(cluster, node);
   assert.deepEqual([error, await listed(node)], ['', [lastBackupId]]);
   assert.equal(await metric(node, 'raftogram_backup_vanished_total'), 0);
@@ -362,7 +362,7 @@ test('a moved copy of a data_dir prunes nothing until backup own, which the orig
   const own = [await change(original, node), await change(original, node), await change(original, node)];
   assert.deepEqual(await listed(node), [...shared, ...own.slice(1)]);
 
-  await ctl(['backup', 'own', '-addr', twin.grpc]);
+  await ctl(['backup', 'own', '-yes', '-addr', twin.grpc]);
   await untilStatus('the original to give up', original, node, ({ isUnowned }) => isUnowned);
   await change(copy, twin);
   assert.equal((await statusOf(copy, twin)).isUnowned, false);

@@ -108,7 +108,7 @@ test('a node that is added to a copy of the cluster is no owner either, until ba
   await take(copy, added);
   assert.equal((await statusOf(copy, added)).isUnowned, true);
 
-  await ctl(['backup', 'own', '-addr', copy.nodes.map(({ grpc }) => grpc).join()]);
+  await ctl(['backup', 'own', '-yes', '-addr', copy.nodes.map(({ grpc }) => grpc).join()]);
   assert.equal((await statusOf(copy, added)).isUnowned, false);
   await until(
     'no trace of a copy',

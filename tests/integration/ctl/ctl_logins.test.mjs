@@ -78,7 +78,7 @@ describe('with tokens', () => {
 
       await run('manage', 'channel', 'update', 'a', '-max-messages', '99');
       const { retention } = JSON.parse(
-        (await run('manage', 'channel', 'update', 'a', '-max-age', '1h', '-o', 'json')).stdout,
+        (await run('manage', 'channel', 'update', 'a', '-max-age', '1h', '-yes', '-o', 'json')).stdout,
       );
       assert.deepEqual([retention.maxMessages, retention.maxAgeMs], ['99', '3600000']);
       await run('moderate', 'channel', 'purge', 'a', 'all', '-yes');

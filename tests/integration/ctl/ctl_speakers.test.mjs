@@ -135,7 +135,7 @@ test('an id with invisible characters or mixed alphabets does not pass for anoth
 
 test('file purge and hook list say so if they find nothing for an id that is no account', async () => {
   for (const args of [
-    ['file', 'purge'],
+    ['file', 'purge', '-yes'],
     ['hook', 'list', '-creator'],
     ['hook', 'list', '-o', 'json', '-creator'],
   ]) {

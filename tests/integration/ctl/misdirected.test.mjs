@@ -78,7 +78,7 @@ describe('raftogramctl, where the advertised addresses are tunnels', () => {
     assert.match((await run('status')).stdout, new RegExp(`${third.id}: CANNOT BE ASKED: another node`));
   });
 
-  for (const line of ['compact', 'backup now', 'backup own']) {
+  for (const line of ['compact', 'backup now', 'backup own -yes']) {
     test(`${line} names the node that it has left out, and fails`, async (t) => {
       misdirect(t, third, follower);
       const result = await run(line, 3);

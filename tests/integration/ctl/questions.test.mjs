@@ -1,4 +1,4 @@
-// On a terminal, raftogramctl asks before a step that cannot be undone.
+// On a terminal, raftogramctl asks before a step that cannot be undone. Without one, destroying data needs -yes.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ctl, onTerminal } from '../lib/ctl.mjs';
@@ -23,6 +23,7 @@ const { team } = sharedTeam(
 const json = async (...args) => JSON.parse((await ctl([...flags, ...args, '-o', 'json'])).stdout);
 
 const decline = (...args) => onTerminal('no', [...flags, ...args], 1);
+const needsYes = async (args) => assert.match((await ctl(args, { code: 2 })).stderr, /for good[^]*needs -yes/);
 const accept = (...args) => onTerminal('yes', [...flags, ...args], 0);
 const runUnasked = (...args) => onTerminal('no', [...flags, ...args], 0);
 
@@ -41,6 +42,7 @@ test('channel update asks before a limit removes messages', async () => {
   assert.match(await decline(...update, '-max-age', '6min'), /messages of a from before 20\d\d-/);
   assert.match(await decline(...update, '-max-messages', '1'), /oldest messages/);
   assert.match(await decline(...update, '-max-bytes', '1'), /oldest messages/);
+  await needsYes([...flags, ...update, '-max-messages', '1']);
   assert.equal((await team.call(team.root, 'ReadHistory', { channelId: 'a' })).messages.length, 2);
   await runUnasked(...update, '-max-messages', '2');
   await runUnasked(...update, '-max-age', '1h', '-yes');
@@ -53,6 +55,7 @@ test('file purge asks', async () => {
   const { fileId } = await upload(team.cluster.nodes[0], 'a', Buffer.from('numbers'), { headers });
   await team.call(headers, 'SendMessage', { channelId: 'a', fileIds: [fileId] });
   assert.match(await decline('file', 'purge', 'ann', '-since', '2020-01-01'), /files of ann since 2020-01-01/);
+  await needsYes([...flags, 'file', 'purge', 'ann']);
   assert.match(await runUnasked('file', 'purge', 'ann', '-yes'), /Deleted 1 file/);
 });
 
@@ -60,6 +63,8 @@ test('user erase asks', async () => {
   await team.join('bob');
   await json('user', 'disable', 'bob');
   assert.match(await decline('user', 'erase', 'bob', '-messages'), /erases bob for good.*all their texts/);
+  await needsYes([...flags, 'user', 'erase', 'bob', '-messages']);
+  await decline('user', 'erase', 'bob', '-o', 'json');
   await json('user', 'enable', 'bob');
   await json('user', 'disable', 'bob');
   assert.match(await runUnasked('user', 'erase', 'bob', '-yes'), /Erased bob/);
@@ -72,7 +77,15 @@ test('backup prune asks before -before removes backups', async (t) => {
   const backups = await listed(node);
   await onTerminal('no', prune('2020-01-01'), 0);
   assert.match(await onTerminal('no', prune('1ms'), 1), /up to 1 of the 2 backups/);
+  await needsYes(prune('1ms'));
   assert.deepEqual(await listed(node), backups);
   await onTerminal('yes', prune('1ms'), 0);
   assert.deepEqual(await listed(node), backups.slice(1));
+});
+
+test('file own and backup own ask', async () => {
+  for (const subcommand of ['file', 'backup']) {
+    assert.match(await decline(subcommand, 'own'), /original/);
+    await needsYes([...flags, subcommand, 'own']);
+  }
 });

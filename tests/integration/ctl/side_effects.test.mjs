@@ -81,7 +81,7 @@ test('roles, guest, disable and erase name the hooks of that person', async () =
   assert.equal(await notesOf('user roles eve keeper'), '');
   assert.match(await notesOf('user guest bob'), /Hook paused: .*bob-hook[^]*invites end/);
   assert.match(await notesOf('user disable eve'), /paused[^]*eve-hook/);
-  assert.match(await notesOf('user erase eve'), /from their disks[^]*Hook ended: .*eve-hook/);
+  assert.match(await notesOf('user erase eve -yes'), /from their disks[^]*Hook ended: .*eve-hook/);
 });
 
 test('a list of hooks that fails or hangs does not stop the change', async (t) => {

@@ -22,7 +22,7 @@ describe('a copy of a cluster with files in S3', () => {
 
   const marker = () => String([...store.markers.values()][0] ?? '');
   const isStored = ({ fileId }) => [...store.objects.keys()].some((key) => key.startsWith(fileId));
-  const own = () => ctl(['file', 'own', '-addr', node.grpc]);
+  const own = () => ctl(['file', 'own', '-yes', '-addr', node.grpc]);
   const clientOf = (cluster) => cluster.client(cluster.nodes[0]);
   const discard = (cluster, { fileId }) =>
     clientOf(cluster).call(clientOf(cluster).messenger, 'DiscardUpload', { channelId: 'a', fileId });

@@ -35,7 +35,7 @@ describe('guards of files in S3', () => {
     cluster = await Cluster.start({ size: 1, extra: store.section() });
     [node] = cluster.nodes;
     await cluster.client(node).createChannel({ channelId: 'a' });
-    await run(['file', 'own']); // works before the first file too
+    await run(['file', 'own', '-yes']); // works before the first file too
     file = await attach(cluster, 'a', randomBytes(200000));
   });
   afterEach(() => {
@@ -65,7 +65,7 @@ describe('guards of files in S3', () => {
 
   test('uploading and discarding does not grow the bucket without bound', async () => {
     await restart({}, { quota: '1MiB', max_bytes: '1MiB' });
-    await run(['file', 'own']); // a node that has just started deletes nothing
+    await run(['file', 'own', '-yes']); // a node that has just started deletes nothing
     await run(['compact']);
     const client = cluster.client(node);
     const bytes = Buffer.alloc(512 << 10);
@@ -139,12 +139,12 @@ describe('guards of files in S3', () => {
 
   test('`file own` takes another prefix only once the objects are there', async () => {
     await restart({ prefix: 'new/' });
-    assert.match((await run(['file', 'own'], { code: 1 })).stderr, /OBJECTS_MISSING/);
+    assert.match((await run(['file', 'own', '-yes'], { code: 1 })).stderr, /OBJECTS_MISSING/);
     for (const [key, bytes] of [...store.objects])
       if (!key.startsWith(file.fileId)) store.objects.set(`new/${key}`, bytes);
-    assert.match((await run(['file', 'own'], { code: 1 })).stderr, /1 of \d+ .*files/);
+    assert.match((await run(['file', 'own', '-yes'], { code: 1 })).stderr, /1 of \d+ .*files/);
     for (const [key, bytes] of [...store.objects]) store.objects.set(`new/${key}`, bytes);
-    await run(['file', 'own']);
+    await run(['file', 'own', '-yes']);
     await assertServes(node, [file, await attach(cluster, 'a', randomBytes(10))]);
   });
 });

@@ -168,11 +168,11 @@ describe('objects in S3', () => {
     assert.match((await ctl(['compact', '-addr', copy.grpc], { code: 1 })).stderr, /BUCKET_NOT_OWNED/);
     assert.equal(await metric(copy, 'raftogram_files_s3_unowned'), 1);
     assert.deepEqual(storedIds(), idsOf([...files, added]));
-    await ctl(['file', 'own', '-addr', copy.grpc]);
+    await ctl(['file', 'own', '-yes', '-addr', copy.grpc]);
     await restored.client(copy).send({ channelId: 'a', kind: 'DELETE', targetSequence: 5 });
     files.shift();
     await awaitObjectsOf(files);
-    await run(['file', 'own']); // the original goes on
+    await run(['file', 'own', '-yes']); // the original goes on
   });
 
   test('files move back into the store, except a damaged one', async () => {

@@ -80,10 +80,10 @@ describe('recovery with files in S3', () => {
     const { original, files, backup } = await startOriginal(2);
     await original.stopNode(0);
     const { restored } = await restore(backup);
-    await run(restored, ['file', 'own']);
+    await run(restored, ['file', 'own', '-yes']);
     await assertKeeps(await start(original), files[0], 1);
     await assertServes(restored.nodes[0], files);
-    await run(original, ['file', 'own']);
+    await run(original, ['file', 'own', '-yes']);
     await assertKeeps(restored, files[1], 2);
     await until('the deletion', () => !keyOf(files[0]));
   });
@@ -91,7 +91,7 @@ describe('recovery with files in S3', () => {
   test('a copy elsewhere deletes nothing although it starts first, and a new volume in the same place does', async () => {
     const { original, files } = await startOriginal(2);
     const [{ dataDir }] = original.nodes;
-    await run(original, ['file', 'own']); // must not count for the copy
+    await run(original, ['file', 'own', '-yes']); // must not count for the copy
     await original.stopNode(0);
     const copy = await create();
     cpSync(dataDir, copy.nodes[0].dataDir, { recursive: true });
@@ -153,7 +153,7 @@ describe('recovery with files in S3', () => {
       (await run(restored, ['backup', 'save', `${backup}2`, '-without-s3-files'])).stderr,
       /missing from S3 \(130\)/,
     );
-    const { stderr } = await run(restored, ['file', 'own'], { code: 1 });
+    const { stderr } = await run(restored, ['file', 'own', '-yes'], { code: 1 });
     assert.deepEqual(stderr.match(/(?<=is missing: chat-files\/).*/g), [...objects.keys()].sort());
     await restored.kill(0);
     await start(restored);

@@ -168,7 +168,7 @@ webhooks: {allowed_hosts: ["${receiver.host}"]${hasShares ? ', max_outgoing_per_
     const afterUnixMs = earlier.at(-1).timestampUnixMs;
     assert.equal(await outcomeOf(call(mallory, 'DeleteUserFiles', { userId: 'root' })), FORBIDDEN);
     assert.equal((await call(team.root, 'DeleteUserFiles', { userId: 'mallory', afterUnixMs })).fileCount, '1');
-    assert.match(await ctl('file', 'purge', 'mallory'), /Deleted 130 files/);
+    assert.match(await ctl('file', 'purge', 'mallory', '-yes'), /Deleted 130 files/);
     assert.deepEqual(await history(notes), earlier);
     assert.equal(verdictOf(await download(node, earlier[0].files[0].fileId, mallory)), '404 FILE_NOT_FOUND');
     await call(mallory, 'SendMessage', { channelId: notes, kind: 'DELETE', targetSequence: earlier[0].sequence });

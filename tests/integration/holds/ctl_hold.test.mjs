@@ -85,16 +85,19 @@ test('file purge and user erase say what a hold has kept', async () => {
     await target.call('SendMessage', { channelId, payload: base64('words'), fileIds: [fileId] }, headers);
   }
   await text('hold', 'set', 'case', '-channels', 'sales');
-  assert.match(await text('file', 'purge', 'dee'), /Deleted 1 file of dee.*\nKept 1 file .* on hold/);
+  assert.match(await text('file', 'purge', 'dee', '-yes'), /Deleted 1 file of dee.*\nKept 1 file .* on hold/);
 
   await text('user', 'disable', 'dee');
-  assert.match(await text('user', 'erase', 'dee', '-messages'), /Erased dee only in part\.\n.* on hold were skipped/);
-  assert.equal((await json('user', 'erase', 'dee', '-messages')).isWaitingForHold, true);
+  assert.match(
+    await text('user', 'erase', 'dee', '-messages', '-yes'),
+    /Erased dee only in part\.\n.* on hold were skipped/,
+  );
+  assert.equal((await json('user', 'erase', 'dee', '-messages', '-yes')).isWaitingForHold, true);
   assert.match(await text('hold', 'list'), /erasure .* waits.*\n +dee\n/);
   assert.deepEqual((await json('hold', 'list')).waitingErasureUserIds, ['dee']);
   assert.match((await target.run(['hold', 'release', 'case', '-yes'])).stderr, /\n +dee\n/);
   await until('the erasure', async () => `${await target.texts('sales')}` === '');
-  assert.match(await text('user', 'erase', 'dee', '-messages'), /Erased dee, with all messages/);
+  assert.match(await text('user', 'erase', 'dee', '-messages', '-yes'), /Erased dee, with all messages/);
 });
 
 test('list and set reach the holds beyond the first page', async () => {

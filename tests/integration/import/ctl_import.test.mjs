@@ -192,7 +192,7 @@ test('a later run names those who have left since, or are guests no more', async
   const { stdout } = await target.run(['import', 'slack', path]);
   assert.match(stdout, /^person +quits .*disabled; has left/m);
   assert.match(stdout, /^person +hired .*guest only here.*user roles hired member$/m);
-  assert.match(stdout, /\(umask 077; raftogramctl invite -unclaimed/);
+  assert.match(stdout, /^ {2}raftogramctl invite -unclaimed/m);
   assert.deepEqual(
     (await target.import(path)).skipped.map(({ count, example }) => [count, example]),
     [[1, 'hired']],

@@ -2,7 +2,7 @@
 // Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { EPOCH, Target, person, said, skipped, writeMattermost } from '../lib/imports.mjs';
+import { EPOCH, Target, person, said, skipped, writeFolder, writeMattermost } from '../lib/imports.mjs';
 
 const MATTERMOST = { format: 'mattermost' };
 const KEPT = /^restrictions/;
@@ -127,4 +127,28 @@ test('a channel that has become private stops the import, until its public copy 
     assert.ok(!(await publicIds(target.team.root)).includes(`${format}-hr`));
     assert.deepEqual(await target.secrets(await target.claim(member)), ['Salaries']);
   }
+});
+
+test("an organization's workspaces are opened to each other only with -keep-access", async () => {
+  /** @param {string[]} workspaces */
+  const organization = (...workspaces) => {
+    const files = workspaces.flatMap((name) => [
+      [`teams/${name}/users.json`, [person(name)]],
+      [`teams/${name}/channels.json`, [{ id: `C${name}`, name: `${name}-news`, members: [person(name).id] }]],
+    ]);
+    return writeFolder(target.dir, Object.fromEntries(files));
+  };
+  const opened = async () => (await publicIds(keeper)).filter((id) => /^grid.*-news$/.test(id)).sort();
+  /** @param {string} path */
+  const stops = async (path) =>
+    assert.match((await target.run(['import', 'slack', path], { code: 1 })).stderr, /Grid.*-private.*-keep-access/);
+
+  await stops(organization('grida', 'gridb'));
+  await target.import(organization('gridx', 'gridy'), ['-private']);
+  assert.deepEqual(await opened(), []);
+  await target.import(organization('grida'));
+  await stops(organization('grida', 'gridb'));
+  await target.import(organization('grida', 'gridb'), ['-keep-access']);
+  await target.import(organization('grida', 'gridb'));
+  assert.deepEqual(await opened(), ['grida-news', 'gridb-news']);
 });

@@ -452,3 +452,16 @@ test('a run outlives the leader', async () => {
   await target.team.cluster.leader();
   await run.check(command);
 });
+
+test("the report says to revoke the export's token, once it was used", async () => {
+  const run = async (name, file, ...flags) => {
+    const channels = { [name]: { messages: [said('ann', 0, 'Here', { files: [file] })] } };
+    return target.run(['import', 'slack', target.slack({ users: ['ann'], channels }), ...withToken(), ...flags]);
+  };
+  const file = hosted('ok', 'linked.txt');
+  assert.doesNotMatch((await run('revoke', file, '-dry-run')).stdout, /revoke that/);
+  assert.match((await run('revoke', file)).stdout, /revoke that token/);
+  assert.match((await run('revoke-json', file, '-o', 'json')).stderr, /revoke that token/);
+  const bare = { ...file, url_private: `${host.origin}/ok/bare.txt` };
+  assert.doesNotMatch((await run('revoke-not', bare)).stdout, /revoke that/);
+});

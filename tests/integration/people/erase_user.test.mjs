@@ -148,7 +148,7 @@ push: ${JSON.stringify(pushService.settings({ delay: '10m' }))}`,
     await outcomeOf(disable('bob', false));
     assert.equal((await userOf('bob')).isDisabled, true);
 
-    assert.match((await run('user', 'erase', 'bob', '-messages')).stdout, /^Erased bob/);
+    assert.match((await run('user', 'erase', 'bob', '-messages', '-yes')).stdout, /^Erased bob/);
     assert.deepEqual(await textsOf(channelId), []);
     assert.match((await run('user', 'show', 'bob')).stdout, /^bob +user +erased /m);
   });

@@ -92,13 +92,13 @@ test('show says when deleted data leaves the disks', async () => {
 
 test('other kinds stay as they are, and only -delay brings a pending date closer', async () => {
   await run('set', 'public=2y', '-delay', 'now', '-yes');
-  await run('set', 'direct=90d', '-delay', '30d');
-  await run('set', 'private=6w');
+  await run('set', 'direct=90d', '-delay', '30d', '-yes');
+  await run('set', 'private=6w', '-yes');
   assert.deepEqual(await shown(), { policy: [730, 0, 0], pending: [730, 42, 90], inDays: 30 });
-  await run('set', 'private=6w', '-delay', '2d');
-  await run('set', 'public=3y');
+  await run('set', 'private=6w', '-delay', '2d', '-yes');
+  await run('set', 'public=3y', '-yes');
   assert.deepEqual(await shown(), { policy: [1095, 0, 0], pending: [1095, 42, 90], inDays: 2 });
-  const { stdout } = await run('set', 'direct=12h', 'private=forever');
+  const { stdout } = await run('set', 'direct=12h', 'private=forever', '-yes');
   assert.match(stdout, /FROM 20.*\npublic +3 years +3 years\nprivate +forever +forever\ndirect +forever +12 hours\n/);
   assert.equal((await shown()).inDays, 7);
 
@@ -120,6 +120,7 @@ test('it says what it will delete and when, and asks first', async () => {
   assert.match(await onTerminal('no', set, 1), summary);
   const { stderr } = await target.run(['retention', 'set', 'public=1y', '-delay', 'now'], { code: 2 });
   assert.match(stderr, /At once, this deletes about 4 [^]*needs -yes/);
+  assert.match((await target.run(['retention', 'set', 'public=1y', '-delay', '1s'], { code: 2 })).stderr, /needs -yes/);
   assert.deepEqual(await shown(), NOTHING);
 
   await onTerminal('yes', set, 0);
@@ -135,7 +136,7 @@ test('an import says what the present and the pending policy will delete', async
   const both = { members: ['bob', 'cy'], messages };
   const path = target.slack({ users: ['bob', 'cy'], channels: { a: both }, groups: { b: both }, dms: { D1: both } });
   await run('set', 'public=1y', '-delay', 'now', '-yes');
-  await run('set', 'direct=2d');
+  await run('set', 'direct=2d', '-yes');
   for (const flags of [['-dry-run'], []]) {
     const { stdout, stderr } = await target.run(['import', 'slack', path, '-o', 'json', ...flags]);
     assert.match(stderr, /public channels after 1 year[^]*From 20.* direct messages after 2 days/);
@@ -172,7 +173,7 @@ test('a script makes a channel private under a shorter age only with -yes', asyn
   for (const channelId of ['kept', 'shortened']) await target.call('CreateChannel', { channelId });
   await run('set', 'public=1y', 'private=2y', '-delay', 'now', '-yes');
   await target.run(['channel', 'private', 'kept'], { tokenFile });
-  await run('set', 'private=30d');
+  await run('set', 'private=30d', '-yes');
   const { stderr } = await target.run(['channel', 'private', 'shortened'], { tokenFile, code: 2 });
   assert.match(stderr, /private channels after 30 days[^]*for good[^]*still public.*-yes/);
   await target.run(['channel', 'private', 'shortened', '-yes'], { tokenFile });

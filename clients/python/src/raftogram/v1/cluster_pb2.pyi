@@ -904,8 +904,8 @@ class CompactResponse(_message.Message):
     DAMAGED_FOLDERS_FIELD_NUMBER: _builtins.int
     DELETED_OBJECT_COUNT_FIELD_NUMBER: _builtins.int
     deleted_object_count: _builtins.int
-    """Objects of removed or moved files that this call has deleted from S3. Earlier backups cannot
-    restore those files any more. Absent if there were none.
+    """Objects of removed or moved files that this call has deleted from S3. A backup that was
+    saved without its files in S3 cannot restore them any more. Absent if there were none.
     """
     @_builtins.property
     def damaged_folders(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
