@@ -37,6 +37,7 @@ OLD_DETAILS = [f'ReadRelated {{{GENERAL}, "targetSequences": $old}}',
                f'Accounts/GetUsers {{{GENERAL}, "sequences": $old, "userIds": ["paul"]}}']
 MEMBER: dict[str, list[str]] = {
     **{f"search: {name}": [f"SearchMessages {json.dumps(query.request())}"] for name, query in QUERIES.items()},
+    "search: with somebody who has written nothing": ['SearchMessages {"withUserId": "guest", "limit": 20}'],
     "the newest messages": [NEWEST],
     OLD_LINK: [f'ReadHistory {{{GENERAL}, "beforeSequence": $root, "limit": 50, "skipThreads": true}}', *OLD_DETAILS],
     OLD_DATE: [f'ReadHistory {{{GENERAL}, "fromTimeUnixMs": ${{then}}000, "limit": 50}}', *OLD_DETAILS],

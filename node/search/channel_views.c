@@ -98,8 +98,11 @@ static int look_up_private(struct channel_views *views, struct bytes plain_id)
     return look_up(views, channel);
 }
 
-static int find_private(struct channel_views *views, size_t count_max)
+int channel_views_find_private(struct channel_views *views, size_t count_max)
 {
+    if (views->request->list_private == NULL) {
+        return ERR_FULL;
+    }
     SCOPED(buf) ids = {};
     int rc = views->request->list_private(views->request->context, count_max + 1, &ids);
     struct bytes list = buf_bytes(&ids);
@@ -112,10 +115,10 @@ static int find_private(struct channel_views *views, size_t count_max)
 
 int channel_views_find_all(struct channel_views *views, size_t count_max)
 {
-    if (views->request->list_private == NULL || views->readable_count > count_max) {
+    if (views->readable_count > count_max) {
         return ERR_FULL;
     }
-    int rc = find_private(views, count_max);
+    int rc = channel_views_find_private(views, count_max);
     for (const struct indexed_channel *channel = views->last_public;
          rc == 0 && channel != NULL && views->readable_count <= count_max;
          channel = channel->next_public) {

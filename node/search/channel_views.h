@@ -48,6 +48,8 @@ void channel_views_finish(struct channel_views *views);
  * store. */
 [[nodiscard]] int channel_views_find(struct channel_views *views, uint64_t ordinal,
                                      const struct view **out);
+/* Adds all private channels to `readable`. Errors: those of channel_views_find_all(). */
+[[nodiscard]] int channel_views_find_private(struct channel_views *views, size_t count_max);
 /* Completes `readable`. It looks up none of the private channels of others.
  * Errors: ERR_FULL (there may be more than `count_max`), ERR_NOMEM, those of the store. */
 [[nodiscard]] int channel_views_find_all(struct channel_views *views, size_t count_max);

@@ -24,6 +24,8 @@
 #define NAMED_CHANNELS_MIN 8
 #define NAMED_CHANNELS_MAX 2048
 
+static const struct search_place BEGINNING = {INT64_MAX, UINT64_MAX, 0};
+
 struct candidate {
     struct search_place place;
     const struct view *view;
@@ -40,6 +42,7 @@ struct finding {
     struct search_result *result;
     struct channel_views views;
     struct threads threads;
+    bool may_list_threads;
     struct buf expression;              /* the filters first, since they rule out the most */
     struct buf narrow_expression;       /* the same after a segment's channels */
     const struct indexed_channel *only; /* that the request names */
@@ -165,7 +168,8 @@ static int add_candidate(struct scan *scan, const struct document *document)
     }
     const struct search_place place = {document->timestamp_ms, view->key.number,
                                        document->sequence};
-    if (view_shows(view, place.sequence) && compare_places(&place, &finding->position) > 0) {
+    if (view_shows(view, place.sequence) && compare_places(&place, &finding->position) > 0 &&
+        threads_may_pass(&finding->threads, view, place.sequence)) {
         finding->candidates[finding->count++] = (struct candidate){place, view};
     }
     /* The first ones are mostly the newest, and then no other channel has to be looked up. */
@@ -297,6 +301,85 @@ static int scan_index(struct finding *finding)
     return is_damaged ? ERR_CLOSED : rc;
 }
 
+static int find_candidates(struct finding *finding)
+{
+    int rc = scan_index(finding);
+    while (rc == ERR_BUSY && finding->read_error == 0) {
+        rc = yield_if_due(finding, now()) == 0 ? scan_index(finding) : ERR_TIMEOUT;
+    }
+    return rc;
+}
+
+/* ---- the threads of with_user_id ---- */
+
+/* Makes that person's messages the candidates, whatever their time and their words. */
+static int find_own_messages(struct finding *finding, size_t wanted)
+{
+    const struct search_request *request = finding->request;
+    const struct search_place position = finding->position;
+    const struct buf expression = finding->expression;
+    struct search_request timeless = *request;
+    timeless.after_ms = timeless.before_ms = 0;
+    struct buf *own = &finding->expression;
+    *own = (struct buf){0};
+    document_add_author_term(expression_add_clause(own), request->with_user_id);
+    finding->scan.expression = buf_bytes(own);
+    finding->request = &timeless;
+    finding->position = BEGINNING;
+    finding->wanted = wanted;
+    const int rc = buf_failed(own) ? ERR_NOMEM : find_candidates(finding);
+    buf_finish(own);
+    finding->expression = expression;
+    finding->scan.expression = buf_bytes(&expression);
+    finding->request = request;
+    finding->position = position;
+    return rc;
+}
+
+/* Errors: also ERR_FULL (it would take too much of the budget). */
+static int list_threads(struct finding *finding)
+{
+    for (size_t i = 0; i < finding->count; i++) {
+        const struct candidate *own = &finding->candidates[i];
+        if (finding->read_bytes >= SEARCH_READ_BYTES_MAX / 2) {
+            return ERR_FULL;
+        }
+        if (yield_if_due(finding, now()) != 0) {
+            return ERR_TIMEOUT;
+        }
+        const int rc =
+            threads_note(&finding->threads, own->view, own->place.sequence, &finding->read_bytes);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return threads_list(&finding->threads, &finding->read_bytes);
+}
+
+/* Lists the person's threads (threads.h) once the search has checked more messages than they have,
+ * so that a search which is about to end loses little.
+ * Errors: also ERR_NOT_FOUND (no hit is left). */
+static int narrow_to_person(struct finding *finding)
+{
+    int rc = find_own_messages(finding, finding->reads);
+    if (rc != 0 || finding->count == finding->wanted) {
+        return rc;
+    }
+    finding->may_list_threads = false;
+    rc = list_threads(finding);
+    if (rc == 0 && finding->only == NULL) {
+        rc = channel_views_find_private(&finding->views, NAMED_CHANNELS_MAX);
+    }
+    if (rc != 0) {
+        return rc == ERR_FULL ? 0 : rc;
+    }
+    struct buf *expression = expression_add_clause(&finding->expression);
+    const size_t empty_size = expression->size;
+    rc = threads_add_channel_terms(&finding->threads, finding->views.readable, expression);
+    finding->scan.expression = buf_bytes(expression);
+    return rc == 0 && expression->size == empty_size ? ERR_NOT_FOUND : rc;
+}
+
 /* ---- hits ---- */
 
 static bool passes_filters(const struct search_request *request, const struct content *content)
@@ -395,10 +478,7 @@ static int run_rounds(struct finding *finding)
     for (bool is_first = true;; is_first = false) {
         size_t reads_left = SEARCH_READS_MAX - finding->reads;
         finding->wanted = wanted <= reads_left ? wanted : reads_left + 1;
-        int rc = scan_index(finding);
-        while (rc == ERR_BUSY && finding->read_error == 0) {
-            rc = yield_if_due(finding, now()) == 0 ? scan_index(finding) : ERR_TIMEOUT;
-        }
+        int rc = find_candidates(finding);
         if (rc != 0) {
             return rc;
         }
@@ -407,6 +487,10 @@ static int run_rounds(struct finding *finding)
             return rc;
         }
         const bool is_half_full = 2 * MAX(finding->result->count, finding->result->total) >= needed;
+        rc = finding->may_list_threads && !is_half_full ? narrow_to_person(finding) : 0;
+        if (rc != 0) {
+            return rc;
+        }
         wanted *= is_first && is_half_full ? 1 : ROUND_GROWTH;
     }
 }
@@ -477,6 +561,7 @@ static int prepare(struct finding *finding)
         buf_append(expression, finding->query.expression.data, finding->query.expression.size);
     }
     finding->only = only;
+    finding->may_list_threads = request->with_user_id.size > 0;
     finding->named_max = only == NULL ? NAMED_CHANNELS_MIN : 0;
     finding->scan.expression = buf_bytes(expression);
     finding->result->hits = malloc(request->limit * sizeof(struct search_hit));
@@ -501,14 +586,14 @@ static int find_once(struct search *search, const struct search_request *request
         .request = request,
         .result = out,
         .threads = {.chat = search->options.chat, .request = request},
-        .position = request->after != NULL ? *request->after
-                                           : (struct search_place){INT64_MAX, UINT64_MAX, 0},
+        .position = request->after != NULL ? *request->after : BEGINNING,
     };
     int rc = prepare(&finding);
     rc = rc == 0 ? run_scheduled(&finding) : rc;
     query_finish(&finding.query);
     query_finish(&finding.excluded);
     free(finding.candidates);
+    threads_finish(&finding.threads);
     channel_views_finish(&finding.views);
     buf_finish(&finding.expression);
     buf_finish(&finding.narrow_expression);

@@ -4,8 +4,18 @@
 #include "base/errors.h"
 #include "chat/attention/attention_queries.h"
 #include "chat/messages/records.h"
+#include "search/documents.h"
+#include "search/words.h"
+
+#include <stdlib.h>
 
 #define REPLY_COST_BYTES 64 /* to look at a reply's record costs as much as to read this text */
+#define LISTED_MESSAGES_MAX 65536
+
+struct thread_message {
+    const struct view *view;
+    uint64_t sequence;
+};
 
 struct reading {
     struct threads *threads;
@@ -18,7 +28,22 @@ static uint64_t life_of(const struct view *view)
     return channel_life(view->key.number, view->key.created_index);
 }
 
-/* Errors: ERR_CLOSED (the rest changes nothing), ERR_CORRUPT. */
+/* For a message of the person. Sets has_person if a search can find it. */
+static int take_own(struct reading *reading, uint64_t sequence)
+{
+    struct content content;
+    const int rc =
+        content_read(reading->threads->chat, &reading->facts.view->key, sequence, &content);
+    if (rc != 0) {
+        return rc == ERR_NOT_FOUND ? 0 : rc;
+    }
+    reading->cost_bytes += message_page_bytes(content.original);
+    reading->facts.has_person = words_is_searchable(&content);
+    content_finish(&content);
+    return 0;
+}
+
+/* Errors: ERR_CLOSED (the rest changes nothing), ERR_NOMEM, those of the store. */
 static int take_reply(void *context, struct bytes key, struct bytes value)
 {
     struct reading *reading = context;
@@ -29,12 +54,16 @@ static int take_reply(void *context, struct bytes key, struct bytes value)
         return ERR_CORRUPT;
     }
     reading->cost_bytes += REPLY_COST_BYTES;
-    if (!view_shows(facts->view, ~attention_key_number(key, 0))) {
+    const uint64_t sequence = ~attention_key_number(key, 0);
+    if (!view_shows(facts->view, sequence)) {
         return 0;
     }
     facts->has_replies = true;
-    facts->has_person = bytes_equal(reply.author_id, person);
-    return facts->has_person || person.size == 0 ? ERR_CLOSED : 0;
+    if (person.size == 0) {
+        return ERR_CLOSED;
+    }
+    const int rc = bytes_equal(reply.author_id, person) ? take_own(reading, sequence) : 0;
+    return facts->has_person ? ERR_CLOSED : rc;
 }
 
 static int read_thread(struct reading *reading)
@@ -52,7 +81,7 @@ static int read_thread(struct reading *reading)
     rc = content_read_original(chat, &facts->view->key, facts->root, &root);
     if (rc == 0) {
         reading->cost_bytes += message_page_bytes(root);
-        facts->has_person = bytes_equal(message_author_id(root), person);
+        rc = bytes_equal(message_author_id(root), person) ? take_own(reading, facts->root) : 0;
         message_unref(root);
     }
     return rc == ERR_NOT_FOUND ? 0 : rc;
@@ -126,4 +155,130 @@ int threads_check(struct threads *threads, const struct view *view, uint64_t seq
     *cost_bytes += rc != 0 ? message_page_bytes(message) : 0;
     message_unref(message);
     return rc;
+}
+
+/* ---- the list ---- */
+
+static int compare_messages(const void *a, const void *b)
+{
+    const struct thread_message *first = a;
+    const struct thread_message *second = b;
+    if (first->view != second->view) {
+        return first->view->ordinal < second->view->ordinal ? -1 : 1;
+    }
+    return (first->sequence > second->sequence) - (first->sequence < second->sequence);
+}
+
+static size_t count_of(const struct buf *list)
+{
+    return list->size / sizeof(struct thread_message);
+}
+
+static const struct thread_message *message_at(const struct buf *list, size_t position)
+{
+    return (const struct thread_message *)(const void *)list->data + position;
+}
+
+static int add_message(struct buf *list, const struct view *view, uint64_t sequence)
+{
+    buf_append(list, &(struct thread_message){view, sequence}, sizeof(struct thread_message));
+    return buf_failed(list) ? ERR_NOMEM : 0;
+}
+
+static void sort_messages(struct buf *list)
+{
+    if (list->size > 0) {
+        qsort(list->data, count_of(list), sizeof(struct thread_message), compare_messages);
+    }
+}
+
+int threads_note(struct threads *threads, const struct view *view, uint64_t sequence,
+                 size_t *cost_bytes)
+{
+    struct message *message = NULL;
+    const int rc = content_read_original(threads->chat, &view->key, sequence, &message);
+    if (rc != 0) {
+        return rc == ERR_NOT_FOUND ? 0 : rc;
+    }
+    const uint64_t root = message->thread_sequence != 0 ? message->thread_sequence : sequence;
+    *cost_bytes += message_page_bytes(message);
+    message_unref(message);
+    return add_message(&threads->roots, view, root);
+}
+
+static int list_reply(void *context, struct bytes key, [[maybe_unused]] struct bytes value)
+{
+    struct reading *reading = context;
+    return add_message(&reading->threads->messages, reading->facts.view,
+                       ~attention_key_number(key, 0));
+}
+
+static int list_thread(struct threads *threads, struct thread_message root, size_t *cost_bytes)
+{
+    struct reading reading = {.threads = threads, .facts = {.view = root.view}};
+    const size_t earlier_count = count_of(&threads->messages);
+    const int rc = chat_walk_records(
+        threads->chat, NULL, RECORD_PREFIX(thread_reply_record, life_of(root.view), root.sequence),
+        THREAD_SCANNED_MAX, list_reply, &reading);
+    const size_t reply_count = count_of(&threads->messages) - earlier_count;
+    *cost_bytes += reply_count * REPLY_COST_BYTES;
+    if (rc != 0 || reply_count == 0) {
+        return rc;
+    }
+    if (reply_count >= THREAD_SCANNED_MAX || earlier_count > LISTED_MESSAGES_MAX) {
+        return ERR_FULL;
+    }
+    return add_message(&threads->messages, root.view, root.sequence);
+}
+
+int threads_list(struct threads *threads, size_t *cost_bytes)
+{
+    sort_messages(&threads->roots);
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < count_of(&threads->roots); i++) {
+        const struct thread_message *root = message_at(&threads->roots, i);
+        const bool is_repeated = i > 0 && compare_messages(root - 1, root) == 0;
+        rc = is_repeated ? 0 : list_thread(threads, *root, cost_bytes);
+    }
+    sort_messages(&threads->messages);
+    threads->is_listed = rc == 0;
+    return rc;
+}
+
+bool threads_may_pass(const struct threads *threads, const struct view *view, uint64_t sequence)
+{
+    if (!threads->is_listed || view->is_own_direct) {
+        return true;
+    }
+    const struct thread_message message = {view, sequence};
+    const struct buf *list = &threads->messages;
+    return list->size > 0 &&
+           bsearch(&message, list->data, count_of(list), sizeof(message), compare_messages) != NULL;
+}
+
+int threads_add_channel_terms(struct threads *threads, const struct view *readable, struct buf *out)
+{
+    for (size_t i = 0; i < count_of(&threads->messages); i++) {
+        const struct thread_message *message = message_at(&threads->messages, i);
+        if (i == 0 || message[-1].view != message->view) {
+            document_add_channel_term(out, message->view->ordinal);
+        }
+    }
+    for (const struct view *view = readable; view != NULL; view = view->next) {
+        struct reading reading = {.threads = threads, .facts = {.view = view}};
+        const int rc = view->is_own_direct ? read_direct(&reading) : 0;
+        if (rc != 0 && rc != ERR_NOT_FOUND) {
+            return rc;
+        }
+        if (reading.facts.has_person) {
+            document_add_channel_term(out, view->ordinal);
+        }
+    }
+    return buf_failed(out) ? ERR_NOMEM : 0;
+}
+
+void threads_finish(struct threads *threads)
+{
+    buf_finish(&threads->roots);
+    buf_finish(&threads->messages);
 }

@@ -71,3 +71,31 @@ test('count has only what the caller may read, from this page on, up to 501', as
   assert.deepEqual([all, counted], [255, plain]);
   assert.equal(await count({ ...request, pageToken: plain.nextPageToken }), 155);
 });
+
+test('with_user_id finds old threads behind more messages than a search may read', async () => {
+  const root = await say('bob', 'a', 'deleted root');
+  await reply('cat', 'a', 'reply to a deleted root', root);
+  await say('bob', 'a', '', { kind: 'DELETE', targetSequence: root });
+  const firstReply = await reply('bob', 'a', 'early reply', await say('cat', 'a', 'early root'));
+  const afterUnixMs = (await search({ query: 'early reply' })).hits[0].message.timestampUnixMs;
+  await until('a later time', () => Date.now() > Number(afterUnixMs));
+  await reply('cat', 'a', 'late reply', firstReply);
+  const requests = [{}, { channelId: 'a' }, { inThread: true }, { query: 'reply' }, { afterUnixMs }];
+  const findAll = async () => {
+    const found = [];
+    for (const request of requests) found.push(await texts({ withUserId: 'bob', ...request }));
+    return found;
+  };
+  const expected = await findAll();
+  assert.ok(!expected[0].includes('reply to a deleted root'));
+  assert.deepEqual(expected.at(-1), ['late reply']);
+
+  const messages = Array.from({ length: 1000 }, () => ({ channelId: 'a', payload: base64('no reply') }));
+  for (let i = 0; i < 21; i++) await team.call(team.root, 'SendMessages', { messages });
+  assert.deepEqual(await findAll(), expected);
+  assert.deepEqual(await texts({ withUserId: 'nobody' }), []);
+  const first = await search({ withUserId: 'bob', withCount: true, limit: 2 });
+  assert.equal(first.count, expected[0].length);
+  const rest = await texts({ withUserId: 'bob', pageToken: first.nextPageToken });
+  assert.deepEqual([...first.hits.map(({ text }) => text), ...rest].sort(), expected[0]);
+});
