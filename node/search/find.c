@@ -353,7 +353,13 @@ static int list_threads(struct finding *finding)
             return rc;
         }
     }
-    return threads_list(&finding->threads, &finding->read_bytes);
+    int rc = 0;
+    while (rc == 0 && !finding->threads.is_listed) {
+        rc = yield_if_due(finding, now()) == 0
+                 ? threads_list_next(&finding->threads, &finding->read_bytes)
+                 : ERR_TIMEOUT;
+    }
+    return rc;
 }
 
 /* Lists the person's threads (threads.h) once the search has checked more messages than they have,

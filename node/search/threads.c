@@ -231,18 +231,20 @@ static int list_thread(struct threads *threads, struct thread_message root, size
     return add_message(&threads->messages, root.view, root.sequence);
 }
 
-int threads_list(struct threads *threads, size_t *cost_bytes)
+int threads_list_next(struct threads *threads, size_t *cost_bytes)
 {
-    sort_messages(&threads->roots);
-    int rc = 0;
-    for (size_t i = 0; rc == 0 && i < count_of(&threads->roots); i++) {
-        const struct thread_message *root = message_at(&threads->roots, i);
-        const bool is_repeated = i > 0 && compare_messages(root - 1, root) == 0;
-        rc = is_repeated ? 0 : list_thread(threads, *root, cost_bytes);
+    const size_t position = threads->listed_root_count++;
+    if (position == 0) {
+        sort_messages(&threads->roots);
     }
-    sort_messages(&threads->messages);
-    threads->is_listed = rc == 0;
-    return rc;
+    if (position == count_of(&threads->roots)) {
+        sort_messages(&threads->messages);
+        threads->is_listed = true;
+        return 0;
+    }
+    const struct thread_message *root = message_at(&threads->roots, position);
+    const bool is_repeated = position > 0 && compare_messages(root - 1, root) == 0;
+    return is_repeated ? 0 : list_thread(threads, *root, cost_bytes);
 }
 
 bool threads_may_pass(const struct threads *threads, const struct view *view, uint64_t sequence)

@@ -23,6 +23,7 @@ struct threads {
     } cache[THREADS_CACHED];
     struct buf roots;    /* of the threads that are to be listed */
     struct buf messages; /* of the listed threads, sorted */
+    size_t listed_root_count;
     bool is_listed;
 };
 
@@ -35,9 +36,9 @@ struct threads {
 /* Notes the thread of a message of with_user_id. Errors: ERR_NOMEM, those of the store. */
 [[nodiscard]] int threads_note(struct threads *threads, const struct view *view, uint64_t sequence,
                                size_t *cost_bytes);
-/* Lists the noted threads, which must be all of that person's.
+/* Lists the next noted thread, or sets is_listed. All of that person's must have been noted.
  * Errors: ERR_FULL (they are too long), ERR_NOMEM, those of the store. */
-[[nodiscard]] int threads_list(struct threads *threads, size_t *cost_bytes);
+[[nodiscard]] int threads_list_next(struct threads *threads, size_t *cost_bytes);
 /* False if the list rules the message out. */
 bool threads_may_pass(const struct threads *threads, const struct view *view, uint64_t sequence);
 /* Appends a term for each channel of the listed threads, and for each direct channel in `readable`

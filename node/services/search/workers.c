@@ -108,7 +108,10 @@ static int assign(struct search_workers *workers, void (*run)(void *context), vo
 
 bool search_workers_have_idle(struct search_workers *workers)
 {
-    pthread_mutex_lock(&workers->lock);
+    /* Whoever holds the lock may be starting a thread, and the caller must not wait for that. */
+    if (pthread_mutex_trylock(&workers->lock) != 0) {
+        return false;
+    }
     const bool has_idle = workers->idle_count > 0;
     pthread_mutex_unlock(&workers->lock);
     return has_idle;
