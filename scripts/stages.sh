@@ -108,7 +108,8 @@ stage_integration_asan() {
         accounts/{accounts,secure,sign_on}.test.mjs channels/{private_channels,watch_channels}.test.mjs \
         hooks/hooks_{incoming,outgoing}.test.mjs search/search.test.mjs daemon/tls.test.mjs manual/walk.test.mjs \
         protocols/{irc,irc_logins,parser_queue,wire,ws_protocol}.test.mjs slack/web_api.test.mjs \
-        calls/{calls,relay}.test.mjs end_users/accounts.test.mjs presence/receipts.test.mjs
+        calls/{calls,relay}.test.mjs end_users/accounts.test.mjs presence/receipts.test.mjs \
+        channels/watch_resume.test.mjs link_previews/{cards,fetching}.test.mjs keywords/keywords.test.mjs search/threads.test.mjs
 }
 
 # The runner's own tests, then a fixed seed. ./do chaos explores new seeds.
