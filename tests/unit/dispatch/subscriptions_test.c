@@ -366,8 +366,7 @@ static void test_a_page_that_may_not_be_read_comes_when_it_is_asked_for_again(vo
     struct testing *testing = *state;
     struct listening listening;
     open_behind(testing, &listening, 0);
-    assert_true(dispatch_subscription_next(listening.subscription));
-    AWAIT(listening.idle == 1);
+    assert_false(dispatch_subscription_next(listening.subscription)); /* it is at the end */
     CHANGE(listening.is_reading_allowed = false);
     int asked = listening.asked;
     send_many(&testing->chat, "g", 0, 3);
@@ -378,6 +377,7 @@ static void test_a_page_that_may_not_be_read_comes_when_it_is_asked_for_again(vo
     CHANGE(listening.is_reading_allowed = true);
     next_page(&listening);
     assert_int_equal(listening.received, 3);
+    assert_int_equal(listening.idle, 0);
     close_listening(&listening);
 }
 
