@@ -50,6 +50,8 @@ network.step('what root does to the backups leaves no file that the node cannot 
   await host.asRoot(`find ${BACKUPS}/*/* -type f ! -path '*/catalog/*' ! -path '*/notes/*' -exec truncate -s 20 {} +`);
   assert.match(await shell.type(recipe('operate/backup', 'Backups')[1], { code: 1 }), /0 of \d+ backups are intact/);
   assert.equal(await host.asRoot(`find ${BACKUPS} ! -user raftogram`), '');
+  // The repair stores a backup, which would be kept too if it came during the next steps.
+  await shell.type('raftogramctl backup now');
   assert.match(await shell.type(erasingBackups()), /^removed [1-9]\d*, kept 1,/m);
   assert.equal(await host.asRoot(`find ${BACKUPS} ! -user raftogram`), '');
   await shell.type(
