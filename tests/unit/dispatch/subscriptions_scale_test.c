@@ -13,7 +13,6 @@ static struct counts {
     int opened;
     int refused;
     int pages;
-    int idle;
     int ended;
     int closed;
     const char *end_reason;
@@ -31,11 +30,6 @@ static void on_opened(void *context, const struct dispatch_status *status, uint6
 static void on_page(void *context, struct message_page *page)
 {
     CHANGE(counts.pages++);
-}
-
-static void on_idle(void *context)
-{
-    CHANGE(counts.idle++);
 }
 
 static void on_ended(void *context, const struct dispatch_status *status)
@@ -85,7 +79,6 @@ static void subscribe(struct testing *testing, const char *channel_id, int count
                                            .address = "127.0.0.1"};
     const struct dispatch_subscription_events events = {.opened = on_opened,
                                                         .page = on_page,
-                                                        .idle = on_idle,
                                                         .ended = on_ended,
                                                         .closed = on_closed};
     char json[64];
@@ -122,6 +115,14 @@ static void ask_for_pages(int from, int to)
 {
     for (int i = from; i < to; i++) {
         dispatch_subscription_next(subscriptions[i]);
+    }
+}
+
+/* The first `count` ask for a page, and have nothing to read. */
+static void wait_at_end(int count)
+{
+    for (int i = 0; i < count; i++) {
+        assert_false(dispatch_subscription_next(subscriptions[i]));
     }
 }
 
@@ -193,8 +194,7 @@ static void test_sweeps_and_deliveries_do_not_visit_idle_subscriptions(void **st
     subscribe(testing, "busy", READERS, HOUR_MS, UINT64_MAX);
     subscribe(testing, "quiet", MANY - READERS, 2 * (int64_t)HOUR_MS, UINT64_MAX);
     open_all(testing);
-    ask_for_pages(0, MANY);
-    AWAIT(counts.idle == MANY);
+    wait_at_end(MANY);
     await_readers(testing);
     for (int i = READERS; i < MANY; i++) {
         invert(subscriptions[i]);
@@ -254,8 +254,7 @@ static void test_a_fan_out_reads_once_for_a_batch_of_subscribers(void **state)
     struct chat_stats after;
     subscribe(testing, "busy", SUBSCRIBERS, HOUR_MS, UINT64_MAX);
     open_all(testing);
-    ask_for_pages(0, SUBSCRIBERS);
-    AWAIT(counts.idle == SUBSCRIBERS);
+    wait_at_end(SUBSCRIBERS);
     chat_get_stats(testing->chat.chat, &before);
     send_many(&testing->chat, "busy", 0, 1);
     AWAIT(counts.pages == SUBSCRIBERS);
@@ -269,8 +268,7 @@ static void test_the_next_page_of_a_flooded_channel_waits_and_arrives(void **sta
     struct testing *testing = *state;
     subscribe(testing, "busy", SUBSCRIBERS, HOUR_MS, UINT64_MAX);
     open_all(testing);
-    ask_for_pages(0, SUBSCRIBERS);
-    AWAIT(counts.idle == SUBSCRIBERS);
+    wait_at_end(SUBSCRIBERS);
     send_many(&testing->chat, "busy", 0, 1);
     AWAIT(counts.pages == SUBSCRIBERS);
     send_many(&testing->chat, "busy", 1, MESSAGES);
@@ -293,8 +291,9 @@ static void test_new_rules_end_exactly_those_that_lose_their_permission(void **s
     load_rules(testing, "busy");
     AWAIT(counts.ended == 1000);
     assert_string_equal(counts.end_reason, "FORBIDDEN");
-    ask_for_pages(0, 500);
-    AWAIT(counts.idle == 500);
+    wait_at_end(500);
+    send_many(&testing->chat, "busy", 0, 1);
+    AWAIT(counts.pages == 500);
 }
 
 static void test_a_renewal_moves_the_expiry(void **state)
@@ -310,8 +309,9 @@ static void test_a_renewal_moves_the_expiry(void **state)
     principal_drop(brief);
     AWAIT(counts.ended == 200);
     assert_string_equal(counts.end_reason, "TOKEN_EXPIRED");
-    ask_for_pages(0, 100);
-    AWAIT(counts.idle == 100);
+    wait_at_end(100);
+    send_many(&testing->chat, "quiet", 0, 1);
+    AWAIT(counts.pages == 100);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
