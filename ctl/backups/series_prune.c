@@ -68,9 +68,8 @@ static int decide_end(const struct pruning *pruning, bool *ends)
     const bool has_yes = prompt_has_yes(arguments);
     if (is_meant && has_yes && successor == NULL) {
         complain("%s is no former series: none here has a later intact backup of the same chat "
-                 "for this configuration's key. Run raftogramctl backup now first. To keep its "
-                 "newest backup, give -before the time of that one. If it is another chat's, "
-                 "delete its folder yourself",
+                 "for this configuration's key. Run raftogramctl backup now first, or leave out "
+                 "-yes. If it is another chat's, delete its folder yourself",
                  session->cluster_id);
         return EXIT_REFUSED;
     }
@@ -164,12 +163,13 @@ static int confirm_before(const struct pruning *pruning)
     for (size_t i = 0; i + 1 < session->count; i++) {
         count += may_be_earlier(pruning, session->entries[i].unix_ms);
     }
-    if (count == 0 || prompt_has_yes(session->arguments)) {
+    /* A script needs no -yes here, because that flag also ends a series with its newest backup. */
+    if (count == 0 || !prompt_is_attended(session->arguments)) {
         return 0;
     }
     complain("this removes up to %zu of the %zu backups for good, intact ones too", count,
              session->count);
-    return prompt_require_yes(session->arguments, "nothing was removed");
+    return prompt_confirm("nothing was removed");
 }
 
 static int remove_backups(const struct pruning *pruning, bool ends)

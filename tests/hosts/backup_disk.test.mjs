@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { CONFIG, tool } from './lib/host.mjs';
-import { erasingBackups, printed, recipe } from './lib/manual.mjs';
+import { printed, recipe } from './lib/manual.mjs';
 import { Network, PASSWORD } from './lib/network.mjs';
 import { download, texts, waitUntilReady } from './lib/operator.mjs';
 
@@ -52,7 +52,7 @@ network.step('what root does to the backups leaves no file that the node cannot 
   assert.equal(await host.asRoot(`find ${BACKUPS} ! -user raftogram`), '');
   // The repair stores a backup, which would be kept too if it came during the next steps.
   await shell.type('raftogramctl backup now');
-  assert.match(await shell.type(erasingBackups()), /^removed [1-9]\d*, kept 1,/m);
+  assert.match(await shell.type(recipe('operate/backup', 'Erased data')[0]), /^removed [1-9]\d*, kept 1,/m);
   assert.equal(await host.asRoot(`find ${BACKUPS} ! -user raftogram`), '');
   await shell.type(
     `for FILE in own.backup /tmp/other.backup; do sudo raftogramctl backup fetch latest $FILE -config ${CONFIG}; done`,

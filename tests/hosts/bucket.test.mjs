@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { erasingBackups, printed, recipe } from './lib/manual.mjs';
+import { printed, recipe } from './lib/manual.mjs';
 import { Network, PASSWORD } from './lib/network.mjs';
 
 const backup = (heading) => recipe('operate/backup', heading);
@@ -74,6 +74,6 @@ network.step('without the old series, erased data leaves the bucket with the ear
 
   await shell.type('raftogramctl channel delete general -yes');
   await onNode.type('raftogramctl login alice -addr chat.example.com:9000 -ca system', { input: PASSWORD });
-  assert.match(await onNode.type(erasingBackups()), /^removed [1-9]\d*, kept 1,/m);
+  assert.match(await onNode.type(backup('Erased data')[0]), /^removed [1-9]\d*, kept 1,/m);
   assert.ok((await store.list()).reduce((sum, { size }) => sum + size, 0) < PLAN.length);
 });

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { until } from '../integration/lib/cluster.mjs';
 import { CONFIG } from './lib/host.mjs';
-import { erasingBackups, printed, recipe } from './lib/manual.mjs';
+import { printed, recipe } from './lib/manual.mjs';
 import { MAIL_LOGIN, Network, PASSWORD } from './lib/network.mjs';
 import {
   VERSION,
@@ -50,7 +50,7 @@ async function bringChannelBack() {
 }
 
 async function eraseFromBackups(options) {
-  const output = await host.login().type(erasingBackups(), options);
+  const output = await host.login().type(recipe('operate/backup', 'Erased data')[0], options);
   assert.match(output, /^removed [1-9]\d*, kept 1,/m);
   return output;
 }

@@ -72,9 +72,3 @@ export function printed(output, pattern) {
   assert.ok(lines.length > 0, `no command like ${pattern} in:\n${output}`);
   return lines.join('\n');
 }
-
-// The steps for erased data, as a script. With -yes, prune needs a backup after -before, which only a change brings.
-export const erasingBackups = () =>
-  recipe('operate/backup', 'Erased data')[0]
-    .with('raftogramctl backup now', 'raftogramctl user title "$erased"\nraftogramctl backup now')
-    .with('backup prune', 'backup prune -yes');

@@ -28,13 +28,6 @@ const run = (program, args, input) => execFileSync(program, args, { input, stdio
 const seriesOf = async (node) => (await ctl(['backup', 'series', '-addr', node.grpc])).stdout.trim();
 const pruneArgs = (series, ...flags) => ['prune', '-cluster', series, '-before', new Date().toISOString(), ...flags];
 
-// Prunes all but the newest backup of the running cluster's series.
-async function pruneOlder(node, series, options) {
-  const { backups } = await offlineJson(node, ['list', '-cluster', series]);
-  const time = new Date(Number(backups.at(-1).unixMs)).toISOString();
-  return offline(node, ['prune', '-cluster', series, '-before', time, '-yes'], options);
-}
-
 // Lists a backup in a series, without its contents.
 function addBackup(node, series, version, unixMs = Date.now()) {
   const catalog = join(node.backups, series, 'catalog');
@@ -142,11 +135,14 @@ test('prune -before fails while the series from before a restore is left, and as
   await start(cluster);
   await change(cluster, node);
   const current = await seriesOf(node);
-  assert.match((await pruneOlder(node, current, { code: 1 })).stderr, new RegExp(`${former} is from before a restore`));
+  assert.match(
+    (await offline(node, pruneArgs(current), { code: 1 })).stderr,
+    new RegExp(`${former} is from before a restore`),
+  );
   const later = addBackup(node, former, 1);
-  assert.match((await pruneOlder(node, current, { code: 1 })).stderr, new RegExp(`${former} .*still runs`));
+  assert.match((await offline(node, pruneArgs(current), { code: 1 })).stderr, new RegExp(`${former} .*still runs`));
   for (const path of later) rmSync(path);
-  assert.match((await offline(node, pruneArgs(former), { code: 2 })).stderr, /-yes removes it entirely[^]*needs -yes/);
+  assert.equal((await offlineJson(node, pruneArgs(former))).keptCount, 1);
   assert.match((await offline(node, ['prune', '-cluster', former, '-yes'], { code: 2 })).stderr, /only with -before/);
   for (const [reply, code] of [
     ['no', 1],
@@ -167,7 +163,7 @@ test('prune -before fails while the series from before a restore is left, and as
     assert.deepEqual([result.code, readdirSync(node.backups).includes(former)], [code, reply !== 'yes']);
     assert.match(result.screen, /for good/);
   }
-  await pruneOlder(node, current);
+  await offline(node, pruneArgs(current));
   assert.equal(readdirSync(node.backups).length, 2);
 });
 
@@ -191,7 +187,7 @@ test(
     await change(cluster, node);
     const current = await seriesOf(node);
     assert.match(
-      (await pruneOlder(node, current, { code: 1 })).stderr,
+      (await offline(node, pruneArgs(current), { code: 1 })).stderr,
       new RegExp(`${former} is from before a restore`),
     );
     assert.match((await offline(node, pruneArgs(former, '-yes'))).stderr, /for good, with its newest backup/);
@@ -201,17 +197,16 @@ test(
 
 test('prune -before removes a backup with a date in the future, or fails', async (t) => {
   const [cluster, node] = await create(t, {}, { prepare: (each) => setClock(each, 0) });
-  const prune = (...flags) => ['prune', '-before', new Date().toISOString(), ...flags];
+  const series = await seriesOf(node);
   const secret = randomBytes(2000);
   const { sequence } = await cluster.client(node).send({ channelId: 'a', payload: secret });
   setClock(node, YEAR_MS);
   await take(cluster, node);
-  assert.match((await offline(node, prune('-yes'), { code: 1 })).stderr, /date in the future/);
+  assert.match((await offline(node, pruneArgs(series), { code: 1 })).stderr, /date in the future/);
   assert.match((await offline(node, ['list'])).stdout, /date in the future/);
   setClock(node, 0);
   await cluster.client(node).send({ channelId: 'a', kind: 'DELETE', targetSequence: sequence });
   await take(cluster, node);
-  assert.match((await offline(node, prune(), { code: 2 })).stderr, /needs -yes/);
-  await offline(node, prune('-yes'));
+  await offline(node, pruneArgs(series));
   assert.ok(!objectsOf(node, /\/data\//).some((path) => readFileSync(path).includes(secret.subarray(900, 1000))));
 });

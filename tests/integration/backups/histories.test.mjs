@@ -77,7 +77,7 @@ test('an older snapshot of the running machine prunes only its own backups, unti
   assert.equal(JSON.parse(stdout).messageCount, '22');
   assert.match(stderr, new RegExp(`taking ${original}[^]*another history ends with ${ids[4]}`));
   assert.match(
-    (await offline(node, ['prune', '-yes', '-before', new Date().toISOString()], { code: 1 })).stderr,
+    (await offline(node, ['prune', '-before', new Date().toISOString()], { code: 1 })).stderr,
     new RegExp(`${original} .*backup own`),
   );
 

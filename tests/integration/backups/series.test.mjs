@@ -62,10 +62,7 @@ test('a series in a directory', async (t) => {
     assert.deepEqual(await json(node, ['list']), { backups: [] });
     assert.match((await run(node, ['verify'], { code: 1 })).stderr, /no backups in/);
     assert.match((await run(node, ['fetch', 'latest', file], { code: 1 })).stderr, /no backups in/);
-    assert.match(
-      (await run(node, ['prune', '-yes', '-before', '2100-01-01T00:00:00Z'], { code: 1 })).stderr,
-      /no backups in/,
-    );
+    assert.match((await run(node, ['prune', '-before', '2100-01-01T00:00:00Z'], { code: 1 })).stderr, /no backups in/);
   });
 
   await t.test('says where a relative directory was looked for', async () => {
@@ -130,7 +127,7 @@ test('a series in a directory', async (t) => {
     assert.ok(hasSecret());
     const { id } = (await json(node, ['list'])).backups.at(-1);
     assert.match(
-      (await run(node, ['prune', '-yes', '-before', '2100-01-01T00:00:00Z'])).stderr,
+      (await run(node, ['prune', '-before', '2100-01-01T00:00:00Z'])).stderr,
       /stays until there is a later/,
     );
     assert.deepEqual(await listed(node), [id]);
@@ -143,7 +140,7 @@ test('a series in a directory', async (t) => {
     writeFileSync(join(catalog, 'v1-00000100-00000001-claim-00000001-00000001'), '');
     await take(cluster, node);
     assert.match((await listed(node)).at(-1), /^00000101-/);
-    await run(node, ['prune', '-yes', '-before', '2100-01-01T00:00:00Z']);
+    await run(node, ['prune', '-before', '2100-01-01T00:00:00Z']);
   });
 
   await t.test('warns if the latest backup is that of a copy', async () => {
@@ -197,7 +194,7 @@ test('a series in a bucket restores the files of another bucket that is lost', n
   for (const object of await store.list('files/')) if (!object.key.includes('owner')) await store.delete(object.key);
   await say(cluster, 'later');
   await take(cluster, node);
-  await run(node, ['prune', '-yes', '-before', '2100-01-01T00:00:00Z']);
+  await run(node, ['prune', '-before', '2100-01-01T00:00:00Z']);
   const objects = await store.list('backups/');
   assert.ok(objects.length < 50, `${objects.length} objects`);
   assert.ok(objects.reduce((sum, { size }) => sum + size, 0) < 4600000);

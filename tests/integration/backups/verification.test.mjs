@@ -99,7 +99,7 @@ test('a backup that cannot be repaired shows until it is pruned, and is tried on
     (await offlineJson(node, ['list'])).backups.filter(({ isDamaged }) => isDamaged).map(({ id }) => id),
     [lost],
   );
-  await offline(node, ['prune', '-yes', '-before', new Date().toISOString()]);
+  await offline(node, ['prune', '-before', new Date().toISOString()]);
   await untilStatus('the pruning', cluster, node, ({ damagedCount }) => damagedCount === 0);
 });
 

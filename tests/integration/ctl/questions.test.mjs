@@ -77,7 +77,6 @@ test('backup prune asks before -before removes backups', async (t) => {
   const backups = await listed(node);
   await onTerminal('no', prune('2020-01-01'), 0);
   assert.match(await onTerminal('no', prune('1ms'), 1), /up to 1 of the 2 backups/);
-  await needsYes(prune('1ms'));
   assert.deepEqual(await listed(node), backups);
   await onTerminal('yes', prune('1ms'), 0);
   assert.deepEqual(await listed(node), backups.slice(1));
