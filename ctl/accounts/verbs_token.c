@@ -96,6 +96,7 @@ static void print_value(const json_t *json)
 static void print_token(const struct arguments *arguments, struct buf *token, const char *kid,
                         int64_t expiry_s)
 {
+    output_make_private();
     if (!arguments->is_json) {
         puts(buf_text(token));
         return;

@@ -1,6 +1,7 @@
 // A file on raftogramctl's stdout becomes private before it gets a secret.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { chmodSync, chownSync, closeSync, openSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -70,6 +71,12 @@ test(
     assert.equal(await modeAfter('invite', { name: 'shared', mode: 0o644, gid: 1 }), 0o600);
   },
 );
+
+test('a signed token is private', async () => {
+  const { privateKey } = generateKeyPairSync('ed25519');
+  const key = saveSecret(team.cluster.dir, 'key.pem', String(privateKey.export({ type: 'pkcs8', format: 'pem' })));
+  assert.equal(await modeAfter(`token new alice -key ${key}`), 0o600);
+});
 
 test('a backup and its export are private', async () => {
   assert.equal(await modeAfter('backup save -', { name: 'saved' }), 0o600);
