@@ -225,7 +225,7 @@ describe('metrics', () => {
 
   test('docs/reference/metrics.md explains none that is gone', async () => {
     const known = new Set([...(await metrics(leader)).keys()].map((name) => name.replace(/^raftogram_/, '')));
-    const items = readFileSync(join(ROOT, 'docs/reference/metrics.md'), 'utf8').replace(/^\| `name` .*?\n\n/ms, '') // the jobs
+    const items = readFileSync(join(ROOT, 'docs/reference/metrics.md'), 'utf8').replace(/^\| `name` .*\n(\|.*\n)*/m, '') // the jobs
       .matchAll(/^\| (`[^|]*`) \|/gm);
     const named = [...items].flatMap(([, names]) => [...names.matchAll(/`(\w+)[`{]/g)].map(([, name]) => name));
     assert.ok(named.length > 40);
