@@ -57,7 +57,8 @@ async function assertWhole({ cluster, client, team, state, clockErrorMs, restore
   await until('the finalization', () => today.call('FinalizeUpgrade'));
   await stop(cluster);
   await start(cluster);
-  assert.equal((await today.call('Status')).upgrade.usedFormat, TODAY.format);
+  // A node is ready while it still applies the end of its log.
+  await until('the new format', async () => (await today.call('Status')).upgrade.usedFormat === TODAY.format);
   await until('the same contents, once the leftovers are erased', async () => {
     assert.deepEqual(await read(), written);
     return true;
