@@ -176,7 +176,8 @@ static size_t count_of(const struct buf *list)
 
 static const struct thread_message *message_at(const struct buf *list, size_t position)
 {
-    return (const struct thread_message *)(const void *)list->data + position;
+    const struct thread_message *messages = (const void *)list->data;
+    return &messages[position];
 }
 
 static int add_message(struct buf *list, const struct view *view, uint64_t sequence)

@@ -77,10 +77,8 @@ static void subscribe(struct testing *testing, const char *channel_id, int count
 {
     const struct dispatch_caller caller = {.principal = log_in(testing, lifetime_ms),
                                            .address = "127.0.0.1"};
-    const struct dispatch_subscription_events events = {.opened = on_opened,
-                                                        .page = on_page,
-                                                        .ended = on_ended,
-                                                        .closed = on_closed};
+    const struct dispatch_subscription_events events = {
+        .opened = on_opened, .page = on_page, .ended = on_ended, .closed = on_closed};
     char json[64];
     snprintf(json, sizeof(json), "{\"channelId\":\"%s\"}", channel_id);
     for (int i = 0; i < count; i++) {
