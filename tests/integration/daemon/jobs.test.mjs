@@ -64,7 +64,7 @@ test('objects that S3 refuses to delete are reported, until it works again', asy
   await until('the deleter to succeed', async () => (await success(node, 'delete_objects')) > before);
   await until('the object to go', () => store.objects.size === 0);
 
-  const manual = /^\| `name` .*?\n\n/ms.exec(readFileSync(join(ROOT, 'docs/reference/metrics.md'), 'utf8'))[0];
+  const manual = /^\| `name` .*\n(\|.*\n)*/m.exec(readFileSync(join(ROOT, 'docs/reference/metrics.md'), 'utf8'))[0];
   const documented = [...manual.matchAll(/^\| (`.*?`) \|/gm)].flatMap(([, cell]) => cell.match(/\w+/g)).slice(1);
   const names = (await metrics(node)).get('raftogram_job_failures_total').samples.map(({ labels }) => labels.name);
   assert.deepEqual(names.sort(), documented.sort());
