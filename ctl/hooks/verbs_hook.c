@@ -17,6 +17,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define SECRET_PREFIX "/hooks/"
 #define UNKNOWN_ADDRESS "HOST:PORT"
@@ -92,7 +93,11 @@ static int add_incoming(struct cluster *cluster, const struct arguments *argumen
         accounts_say(stderr,
                      "Created hook %s. Its URL is a secret, and is not shown again. Try it:",
                      response->hook_id);
-        accounts_say(stderr, "  curl -d 'Hello' '%s'", buf_text(&url));
+        if (isatty(STDERR_FILENO) == 1) {
+            accounts_say(stderr, "  curl -d 'Hello' '%s'", buf_text(&url));
+        } else { /* a script's stderr often goes to a log */
+            accounts_say(stderr, "  curl -d 'Hello' \"$URL\"");
+        }
         if (strstr(buf_text(&url), "://" UNKNOWN_ADDRESS "/") != NULL) {
             accounts_say(stderr, "Replace " UNKNOWN_ADDRESS " with the address of the web UI: "
                                  "the cluster has no http.public_url.");

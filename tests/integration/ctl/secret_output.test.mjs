@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { chmodSync, chownSync, closeSync, openSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { ctl } from '../lib/ctl.mjs';
 import { PASSWORD, saveSecret } from '../lib/logins.mjs';
 import { BUILD } from '../lib/paths.mjs';
 import { sharedTeam } from '../lib/shared_team.mjs';
@@ -71,6 +72,11 @@ test(
     assert.equal(await modeAfter('invite', { name: 'shared', mode: 0o644, gid: 1 }), 0o600);
   },
 );
+
+test("a hook's URL stays out of a redirected stderr", async () => {
+  const { stdout, stderr } = await ctl([...flags, 'hook', 'add', 'a', 'logged']);
+  assert.ok(!stderr.includes(String(stdout).trim()), stderr);
+});
 
 test('a signed token is private', async () => {
   const { privateKey } = generateKeyPairSync('ed25519');

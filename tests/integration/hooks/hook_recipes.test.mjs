@@ -121,7 +121,7 @@ describe('webhooks', { concurrency: 3 }, () => {
   test('raftogramctl adds, tests, lists and removes an incoming hook', async () => {
     await run(['create', 'in']);
     const { stdout, stderr } = await run(['hook', 'add', 'in', 'CI']);
-    await shell(['-c', /curl .*/.exec(stderr)[0]]);
+    await shell(['-c', `URL='${String(stdout).trim()}'; ${/curl .*/.exec(stderr)[0]}`]);
     await run(['hook', 'test', '-', 'from stdin'], { input: stdout });
     assert.equal((await json(['hook', 'test', new URL(stdout).pathname, 'by path'])).sequence, '3');
     assert.deepEqual(await texts('in'), ['Hello', 'from stdin', 'by path']);
