@@ -78,6 +78,7 @@ static void test_the_newcomer_is_refused_while_the_first_answers_and_all_are_tol
     log_set_fd(log_fd);
     struct test_cluster cluster;
     cluster_init(&cluster, 2);
+    cluster.nodes[0].options.election_timeout_ms = 60000;
     cluster_start(&cluster);
     struct rival rival;
     rival_start(&rival, &cluster);

@@ -13,6 +13,7 @@
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -252,11 +253,11 @@ struct bare_call {
     struct rpc_loop *loop;
     struct rpc_channel *channel;
     struct rpc_client_call *call;
-    /* Under the watch. */
-    bool is_sent;
-    bool has_headers;
-    bool has_message;
-    bool is_closed;
+    /* Written under the watch. The flags may be read without it. */
+    atomic_bool is_sent;
+    atomic_bool has_headers;
+    atomic_bool has_message;
+    atomic_bool is_closed;
     int code;
     char text[512];
     char response[512];
