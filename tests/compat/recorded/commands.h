@@ -8,8 +8,12 @@
 #include "chat/attention/mention_list.h"
 #include "chat/files/bucket.h"
 #include "chat/hooks/hook.h"
+#include "chat/link_previews/cards.h"
+#include "chat/make_private/move.h"
+#include "chat/messages/records.h"
 #include "chat/people/erasure.h"
 #include "chat/push/push.h"
+#include "chat/trash/trash.h"
 #include "store/message_extras.h"
 
 #define ROOM "pv00000000000000000000000000000001"
@@ -21,6 +25,13 @@
 #define MOVED "pv00000000000000000000000000000007"
 #define WITH_APP "pv00000000000000000000000000000008"
 #define OF_GROUP "pv00000000000000000000000000000009"
+#define MOVED_OF_GROUP "pv0000000000000000000000000000000a"
+#define SUPPORT "pv0000000000000000000000000000000b"
+#define CUSTOMER_DIRECT "pv0000000000000000000000000000000c"
+#define ORDER "pv0000000000000000000000000000000d"
+#define IMPORTED_ORDER "pv0000000000000000000000000000000e"
+#define TO_SELF "pv0000000000000000000000000000000f"
+#define CUSTOMER "eu--000001000000000000000001"
 #define BUCKET "bucket/prefix"
 
 #define TEXT(text) bytes_of_text(text)
@@ -85,6 +96,15 @@ static inline struct bytes mentions(struct bytes ids, bool is_everyone)
     return keep(&value);
 }
 
+static inline struct bytes card(const char *url, bool is_reference)
+{
+    const struct link_card whole = {url,    "Title",       "Description",
+                                    "Site", TEXT("image"), is_reference};
+    struct buf value = {0};
+    link_cards_add(&value, &whole);
+    return keep(&value);
+}
+
 static const struct bytes none = {0};
 
 static inline struct channel_info channel_of(const char *channel)
@@ -92,6 +112,17 @@ static inline struct channel_info channel_of(const char *channel)
     struct channel_info info;
     CHECK(chat_find_channel(chat, TEXT(channel), &info) == 0);
     return info;
+}
+
+static inline uint64_t life_of(const char *channel)
+{
+    struct private_id memory;
+    struct channel_info info;
+    const struct bytes plain = TEXT(channel);
+    const bool is_private = conversation_may_be_private(plain);
+    CHECK(chat_find_kept_channel(chat, is_private ? conversation_mark_id(plain, &memory) : plain,
+                                 &info) == 0);
+    return channel_info_life(&info);
 }
 
 /* ---- commands ---- */
@@ -334,6 +365,67 @@ static inline struct command with_extras(const struct message_extras *extras,
     command.extras = keep(&value);
     command.has_rich_extras = message_extras_are_rich(extras);
     return command;
+}
+
+static inline struct command by_admin(const char *method, const char *target,
+                                      struct command command)
+{
+    const struct admin_event event = {TEXT("root"), TEXT(method), TEXT(target),
+                                      .list = EVENTS_OF_ADMINS, .may_repeat = 1};
+    return with_event(event, from("root", command));
+}
+
+static inline struct command trimming(const char *channel)
+{
+    struct buf ids = {0};
+    command_trim_add(&ids, TEXT(channel));
+    return COMMAND(TRIM_CHANNELS, .channel_ids = keep(&ids));
+}
+
+static inline struct admin_event event_of(const char *who, const char *method, const char *channel)
+{
+    return (struct admin_event){
+        .actor_id = TEXT(who), .method = TEXT(method), .target = TEXT(channel), .is_of_channel = 1};
+}
+
+static inline struct command trash(const char *who, uint64_t claims, enum trash_operation operation,
+                                   const char *channel)
+{
+    struct buf value = {0};
+    trash_change_encode(&(struct trash_change){operation, TEXT(channel), claims,
+                                               operation == TRASH_PUT ? TEXT(who) : none, 0},
+                        &value);
+    const char *method = operation == TRASH_PUT ? "TrashChannel" : "RestoreChannel";
+    return with_event(event_of(who, method, channel),
+                      from(who, COMMAND(TRASH, .value = keep(&value))));
+}
+
+static inline struct command moving(const char *channel, const char *private_id, uint64_t claims,
+                                    struct bytes members)
+{
+    const struct move_change change = {.operation = MOVE_CHANNEL,
+                                       .options = MOVE_NEEDS_ACCOUNTS | MOVE_CALLER_HAS_ACCOUNT,
+                                       .claims = claims,
+                                       .channel_id = TEXT(channel),
+                                       .private_id = TEXT(private_id),
+                                       .member_ids = members,
+                                       .roles = LIST("member")};
+    struct buf value = {0};
+    move_change_encode(&change, &value);
+    return from("ann", COMMAND(MAKE_PRIVATE, .value = keep(&value)));
+}
+
+static inline struct command purging(const char *channel, uint64_t sequence)
+{
+    return COMMAND(PURGE_CHANNEL, .channel_id = TEXT(channel), .sequence = sequence);
+}
+
+static inline struct command rewriting(const char *channel, const char *who, uint64_t target)
+{
+    struct command edit = about(MESSAGE_EDIT, target, say(channel, who, LIST("ann"), false));
+    edit.payload = TEXT("rewritten");
+    edit.erases_earlier = true;
+    return edit;
 }
 
 #endif

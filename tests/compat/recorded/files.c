@@ -96,3 +96,11 @@ void record_resumed_uploads(void)
     DO(resumed(2, UPLOAD(FINISH_OBJECT, "", sums(), .ids = spooled, .number = 4, .tag = object,
                          .sha256 = hash("", "data"))));
 }
+
+void record_recordings(void)
+{
+    struct command begun = beginning(FILE_BEGIN, "general", "bob", "voice");
+    begun.duration_ms = 1500;
+    DO(begun);
+    DO(attachment("general", "bob", finish_upload("bob", "voice")));
+}

@@ -1,4 +1,4 @@
-/* The retention policy, and legal holds. */
+/* The retention policy, legal holds, and exports. */
 #include "commands.h"
 #include "scenes.h"
 
@@ -12,13 +12,6 @@ static struct command retention(uint64_t public_ms, uint64_t private_ms)
     retention_append_command(&(struct retention_change){public_ms, private_ms, .delay_ms = 1000},
                              &entry);
     return from("root", decoded(&entry));
-}
-
-static struct command trimming(const char *channel)
-{
-    struct buf ids = {0};
-    command_trim_add(&ids, TEXT(channel));
-    return COMMAND(TRIM_CHANNELS, .channel_ids = keep(&ids));
 }
 
 void record_retention_policy(void)
@@ -45,20 +38,23 @@ static struct command hold(struct hold_change change)
     return decoded(&entry);
 }
 
-/* Names all records that a sweep looks at. Apply leaves those that are needed. */
+/* Names all records with the prefix. Apply leaves those that are needed. */
+static void sweep_records(struct record_key prefix)
+{
+    struct buf keys = {0};
+    for (struct record_key key = {0}; chat_next_record(chat, &prefix, &key, NULL) == 0;) {
+        command_trim_add(&keys, record_key_bytes(&key));
+    }
+    CHECK(keys.size > 0);
+    DO(HOLD(SWEEP, .items = keep(&keys)));
+}
+
 static void sweep(uint64_t round)
 {
-    const struct record_key prefixes[] = {
-        RECORD_PREFIX(hold_trace_record), RECORD_PREFIX(preserved_message_record),
-        RECORD_PREFIX(deferred_file_record), RECORD_PREFIX(deferred_erasure_record)};
-    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
-        struct buf keys = {0};
-        for (struct record_key key = {0}; chat_next_record(chat, &prefixes[i], &key, NULL) == 0;) {
-            command_trim_add(&keys, record_key_bytes(&key));
-        }
-        CHECK(keys.size > 0);
-        DO(HOLD(SWEEP, .items = keep(&keys)));
-    }
+    sweep_records(RECORD_PREFIX(hold_trace_record));
+    sweep_records(RECORD_PREFIX(preserved_message_record));
+    sweep_records(RECORD_PREFIX(deferred_file_record));
+    sweep_records(RECORD_PREFIX(deferred_erasure_record));
     DO(HOLD(END_SWEEP, .round = round));
 }
 
@@ -95,4 +91,78 @@ void record_holds(void)
     sweep(chat_applied(chat));
     finish_erasures();
     EXPECT(HOLD_NOT_FOUND, HOLD(RELEASE, .hold_id = ended));
+}
+
+/* Before format 14, a hold stops the retention of its channels. */
+void record_old_hold(void)
+{
+    DO(creation("unrelated", "ann"));
+    DO(say("unrelated", "ann", none, false));
+    DO(HOLD(SET, .hold_id = TEXT("inquiry"), .user_ids = LIST("bob")));
+    DO(COMMAND(CREATE_CHANNEL, .channel_id = TEXT("evidence"), .has_retention = true,
+               .retention.max_messages = 1));
+    DO(say("evidence", "bob", none, false));
+    DO(say("evidence", "bob", none, false));
+    CHECK(channel_of("evidence").first_sequence == 1);
+}
+
+static struct command inquiry(struct bytes user_ids, struct bytes channel_ids)
+{
+    return by_admin(
+        "SetHold", "inquiry",
+        HOLD(SET, .hold_id = TEXT("inquiry"), .user_ids = user_ids, .items = channel_ids));
+}
+
+/* Finalizing starts a search, and so does each new person. Until it ends, all is covered. */
+void record_hold_searches(void)
+{
+    EXPECT(ON_HOLD, purging("unrelated", 1));
+    finish_hold_searches();
+
+    struct buf outdated = {0};
+    coverage_append_command(
+        &(struct coverage_change){.hold_ids = LIST("inquiry"), .as_of = chat_applied(chat)},
+        &outdated);
+    DO(inquiry(LIST("bob\0una"), LIST("aging")));
+    DO(decoded(&outdated));
+    EXPECT(ON_HOLD, purging("unrelated", 1));
+    sweep_records(RECORD_PREFIX(hold_trace_record));
+    finish_hold_searches();
+    DO(purging("unrelated", 1));
+    DO(inquiry(LIST("bob"), none));
+}
+
+/* Retention now trims under a hold, but the messages stay stored, and an erasure waits for them. */
+void record_kept_messages(void)
+{
+    DO(ACCOUNT(CREATE_BOT, .user_id = TEXT("witness")));
+    const struct bytes exhibit = upload("evidence", "witness", "exhibit");
+    DO(attachment("evidence", "witness", exhibit));
+    DO(say("evidence", "bob", none, false));
+    CHECK(channel_of("evidence").first_sequence == 4);
+    DO(UPLOAD(SWEEP, "", none, .ids = exhibit));
+    DO(trimming("evidence"));
+    DO(rewriting("held", "ann", DO(say("held", "ann", none, false))));
+    DO(disabling("witness"));
+    DO(erasure("witness", true));
+    finish_erasures();
+    DO(inquiry(LIST("bob"), LIST("evidence")));
+    sweep(chat_applied(chat));
+    finish_erasures();
+
+    DO(by_admin("ReleaseHold", "inquiry", HOLD(RELEASE, .hold_id = TEXT("inquiry"))));
+    const uint64_t round = chat_applied(chat);
+    DO(trimming("evidence"));
+    sweep_records(RECORD_PREFIX(preserved_stream_record));
+    sweep(round);
+    finish_erasures();
+}
+
+void record_exports(void)
+{
+    const struct command export = COMMAND(EXPORT, .value = TEXT("hold=kept"));
+    DO(by_admin("Export", "", export));
+    DO(with_event((struct admin_event){.actor_id = TEXT("bob"), .method = TEXT("Export")},
+                  from("bob", export)));
+    EXPECT(REFUSED, by_admin("Export", "", COMMAND(EXPORT, .value = none)));
 }

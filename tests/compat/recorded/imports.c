@@ -111,3 +111,21 @@ void record_reaction_share(void)
     reaction.has_reaction_share = true;
     DO(from("ann", reaction));
 }
+
+void record_imported_metadata(void)
+{
+    struct command channel =
+        import_channel(IMPORTED_ORDER, (struct import_channel){.kind = IMPORT_PRIVATE,
+                                                               .members = LIST("ann\0bob")});
+    channel.metadata = LIST("order\0B2");
+    channel.shares_reads = true;
+    DO(channel);
+    const struct import_message tagged = {.metadata = LIST("step\0first")};
+    const struct import_message linked = {.link_previews = card("https://example.org/", false)};
+    struct command batch =
+        import_messages(IMPORTED_ORDER, join(imported("tagged", "", "ann", tagged),
+                                             imported("linked", "", "bob", linked)));
+    EXPECT(REFUSED, batch);
+    batch.has_metadata = true;
+    DO(batch);
+}

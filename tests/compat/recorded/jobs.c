@@ -6,7 +6,9 @@
 #include "chat/attention/upkeep.h"
 #include "chat/groups/group_queries.h"
 #include "chat/guests/guest.h"
+#include "chat/holds/search.h"
 #include "chat/make_private/move_queries.h"
+#include "chat/messages/leftovers.h"
 #include "chat/messages/stale_records.h"
 #include "chat/people/erasure_walk.h"
 
@@ -81,4 +83,25 @@ static int find_group_step(struct chat *state, struct record_key *turn, struct b
 void finish_group_tasks(void)
 {
     finish(find_group_step);
+}
+
+void finish_hold_searches(void)
+{
+    static struct hold_search search;
+    struct buf entry = {0};
+    int rc;
+    while ((rc = hold_search_step(chat, &search, &entry)) == 0) {
+        CHECK(entry.size == 0 || append_encoded(&entry).outcome == COMMAND_OK);
+    }
+    CHECK(rc == ERR_NOT_FOUND);
+}
+
+static int find_leftover_step(struct chat *state, struct record_key *turn, struct buf *out)
+{
+    return leftovers_scan_step(state, out);
+}
+
+void finish_leftover_scan(void)
+{
+    finish(find_leftover_step);
 }

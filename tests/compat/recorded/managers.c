@@ -2,15 +2,7 @@
 #include "commands.h"
 #include "scenes.h"
 
-#include "chat/make_private/move.h"
 #include "chat/policy/policy.h"
-#include "chat/trash/trash.h"
-
-static struct admin_event event_of(const char *who, const char *method, const char *channel)
-{
-    return (struct admin_event){
-        .actor_id = TEXT(who), .method = TEXT(method), .target = TEXT(channel), .is_of_channel = 1};
-}
 
 static struct command policy(const char *who, uint64_t claims, const char *channel, uint64_t rules,
                              struct bytes posters)
@@ -59,18 +51,6 @@ void record_policies(void)
     DO(policy("ann", REACH_PRIVATE, LEFT, 0, none));
 }
 
-static struct command trash(const char *who, uint64_t claims, enum trash_operation operation,
-                            const char *channel)
-{
-    struct buf value = {0};
-    trash_change_encode(&(struct trash_change){operation, TEXT(channel), claims,
-                                               operation == TRASH_PUT ? TEXT(who) : none, 0},
-                        &value);
-    const char *method = operation == TRASH_PUT ? "TrashChannel" : "RestoreChannel";
-    return with_event(event_of(who, method, channel),
-                      from(who, COMMAND(TRASH, .value = keep(&value))));
-}
-
 static struct command expiry(const char *channel)
 {
     struct buf value = {0};
@@ -108,30 +88,16 @@ void record_trash(void)
     DO(trash("ann", REACH_PRIVATE, TRASH_PUT, LEFT));
 }
 
-static struct command moving(const char *channel, uint64_t claims, struct bytes members)
-{
-    const struct move_change change = {.operation = MOVE_CHANNEL,
-                                       .options = MOVE_NEEDS_ACCOUNTS | MOVE_CALLER_HAS_ACCOUNT,
-                                       .claims = claims,
-                                       .channel_id = TEXT(channel),
-                                       .private_id = TEXT(MOVED),
-                                       .member_ids = members,
-                                       .roles = LIST("member")};
-    struct buf value = {0};
-    move_change_encode(&change, &value);
-    return from("ann", COMMAND(MAKE_PRIVATE, .value = keep(&value)));
-}
-
 void record_making_private(void)
 {
     DO(creation("moved", "ann"));
     (void)converse("moved");
     DO(attachment("moved", "bob", upload("moved", "bob", "of a moved channel")));
     DO(new_hook(HOOK_INCOMING, "moved", "dee", "of a moved channel"));
-    EXPECT(DEFAULT_CHANNEL, moving("team", CLAIM_MANAGE, LIST("ann")));
-    EXPECT(OTHERS_HAVE_WRITTEN, moving("moved", CLAIM_CREATE, LIST("ann")));
-    EXPECT(USER_NOT_FOUND, moving("moved", CLAIM_MANAGE, LIST("ann\0nobody")));
-    DO(moving("moved", CLAIM_MANAGE, LIST("ann\0cy")));
+    EXPECT(DEFAULT_CHANNEL, moving("team", MOVED, CLAIM_MANAGE, LIST("ann")));
+    EXPECT(OTHERS_HAVE_WRITTEN, moving("moved", MOVED, CLAIM_CREATE, LIST("ann")));
+    EXPECT(USER_NOT_FOUND, moving("moved", MOVED, CLAIM_MANAGE, LIST("ann\0nobody")));
+    DO(moving("moved", MOVED, CLAIM_MANAGE, LIST("ann\0cy")));
     finish_moves();
     EXPECT(CHANNEL_MOVED, creation("moved", "bob"));
     DO(say(MOVED, "cy", LIST("ann\0bob"), false));

@@ -6,13 +6,6 @@
 #include "chat/organization/links.h"
 #include "chat/organization/organization.h"
 
-static struct command by_admin(const char *method, const char *target, struct command command)
-{
-    const struct admin_event event = {TEXT("root"), TEXT(method), TEXT(target),
-                                      .list = EVENTS_OF_ADMINS, .may_repeat = 1};
-    return with_event(event, from("root", command));
-}
-
 void record_guests(void)
 {
     const struct bytes ann = TEXT("ann"), eve = TEXT("eve");

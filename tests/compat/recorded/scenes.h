@@ -54,9 +54,36 @@ void record_retention_policy(void);
 void record_holds(void);
 void record_removals(void);
 void record_reaction_share(void);
+void record_old_leftovers(void);
+void record_old_hold(void);
+void record_hold_searches(void);
+void record_held_stream(void);
+void record_kept_messages(void);
+void record_exports(void);
+void record_leftovers(void);
+void record_rewrites(void);
+void record_sessions(void);
+void record_leavers(void);
+void record_returns(void);
+void record_group_grants(void);
+void record_end_users(void);
+void record_metadata(void);
+void record_global_hooks(void);
+void record_link_previews(void);
+void record_imported_metadata(void);
+void record_recordings(void);
+void record_series(void);
+void record_scheduled_options(void);
+void record_emoji_names(void);
+void record_calls(void);
+void record_ringing(void);
+void record_profiles(void);
+void record_keywords(void);
+void record_end_user_erasure(void);
 
 /* Threads, pins and inbox items, both read and unread. Returns the root of the thread. */
 uint64_t converse(const char *channel);
+void allow_link_previews(bool is_enabled);
 
 /* ---- jobs.c ---- */
 
@@ -68,5 +95,7 @@ void finish_upkeep(void);
 void finish_moves(void);
 void finish_guests(void);
 void finish_group_tasks(void);
+void finish_hold_searches(void);
+void finish_leftover_scan(void);
 
 #endif

@@ -75,6 +75,19 @@ void record_streams(void)
     (void)begin_stream();
 }
 
+/* A hold keeps the text that a bot has replaced. The last edit inherits the metadata. */
+void record_held_stream(void)
+{
+    const struct message_extras start = {.stream_part = STREAM_PART_START};
+    struct command first = with_extras(&start, from("app", message("general", "app", "first")));
+    first.metadata = LIST("model\0small");
+    const uint64_t sequence = DO(first);
+    DO(STREAM(APPEND, .sequence = sequence, .size_bytes = 100,
+              .piece = {PIECE_REPLACES_TEXT, .text = TEXT("second")}));
+    DO(STREAM(STOP, .sequence = sequence, .size_bytes = log_bytes_of(sequence),
+              .piece.text = TEXT("second")));
+}
+
 static struct command assist(const char *who, uint64_t parts, uint64_t root)
 {
     struct assistant_change change = {.parts = parts,

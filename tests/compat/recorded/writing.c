@@ -38,19 +38,26 @@ static struct command schedule(const char *who, uint64_t replaced_id, struct sch
     added.send_ms += (uint64_t)log_time_ms;
     added.mentions = mentions(LIST("ann"), false);
     added.seed = named(who, "seed", SCHEDULED_SEED_BYTES);
+    const uint64_t reach = conversation_may_be_private(added.channel_id) ? REACH_PRIVATE : 0;
     return change_schedule(who, &(struct scheduled_change){.removed_id = replaced_id,
+                                                           .claims.on_channel = reach,
                                                            .added = added,
                                                            .content.payload = TEXT("later")});
 }
 
-static void send_due(const char *who, uint64_t id)
+static void send_item(const char *who, struct due_item item)
 {
     struct buf list = {0};
-    due_list_add(&list, &(struct due_item){.subject = named(who, "", ACCOUNT_KEY_BYTES),
-                                           .id = id,
-                                           .as_of = chat_applied(chat),
-                                           .weight = 1});
+    item.subject = named(who, "", ACCOUNT_KEY_BYTES);
+    item.as_of = chat_applied(chat);
+    item.weight = 1;
+    due_list_add(&list, &item);
     DO(COMMAND(SEND_DUE, .value = keep(&list)));
+}
+
+static void send_due(const char *who, uint64_t id)
+{
+    send_item(who, (struct due_item){.id = id});
 }
 
 void record_scheduled(void)
@@ -81,6 +88,71 @@ void record_scheduled(void)
     DO(schedule("cy", 0, waiting));
 }
 
+static void send_occurrence(uint64_t id, uint64_t next_ms)
+{
+    send_item("bob", (struct due_item){.id = id, .next_ms = next_ms});
+}
+
+void record_series(void)
+{
+    const uint64_t first_ms = (uint64_t)log_time_ms + 1000;
+    struct scheduled daily = {.channel_id = TEXT("general"),
+                              .send_ms = 1000,
+                              .weekdays = 0x7f,
+                              .time_zone = TEXT("Europe/Berlin"),
+                              .time_of_day_ms = 9000};
+    const uint64_t replaced = DO(schedule("bob", 0, daily));
+    daily.send_ms = first_ms - (uint64_t)log_time_ms; /* the same time keeps its time of day */
+    daily.time_of_day_ms = 8000;
+    const uint64_t series = DO(schedule("bob", replaced, daily));
+    const uint64_t reminder = DO(schedule("bob", 0,
+                                          (struct scheduled){.send_ms = 500,
+                                                             .client_message_id = TEXT("rent"),
+                                                             .day_of_month = 31,
+                                                             .time_zone = TEXT("UTC")}));
+    daily.day_of_month = 1;
+    EXPECT(REFUSED, schedule("bob", 0, daily));
+
+    log_time_ms += 1000;
+    send_occurrence(series, first_ms + 1); /* too soon, so nothing happens */
+    send_occurrence(series, first_ms + DAY_MS);
+    log_time_ms += DAY_MS + (int64_t)SCHEDULED_LATE_MS_MAX;
+    send_occurrence(series, first_ms + 2 * DAY_MS); /* too late, so it is skipped */
+    send_occurrence(reminder, first_ms + 30 * DAY_MS);
+    log_time_ms += DAY_MS;
+    send_occurrence(series, 0); /* the leader does not know the zone */
+}
+
+static struct command with_options(struct command command)
+{
+    command.metadata = LIST("step\0later");
+    command.link_previews = card("https://example.org/", false);
+    return command;
+}
+
+/* A message loses its cards if previews are off when it is due. One to oneself arrives unread. */
+void record_scheduled_options(void)
+{
+    const struct scheduled soon = {.channel_id = TEXT("general"), .send_ms = 1000};
+    EXPECT(LINK_PREVIEWS_DISABLED, with_options(schedule("bob", 0, soon)));
+    allow_link_previews(true);
+    const uint64_t with_cards = DO(with_options(schedule("bob", 0, soon)));
+    const uint64_t replaced = DO(with_options(schedule("bob", 0, soon)));
+    log_time_ms += 1000;
+    send_due("bob", with_cards);
+    allow_link_previews(false);
+    const uint64_t without_cards = DO(with_options(schedule("bob", replaced, soon)));
+    log_time_ms += 1000;
+    send_due("bob", without_cards);
+
+    DO(by("una", COMMAND(CREATE_PRIVATE, .channel_id = TEXT(TO_SELF), .payload = LIST("una"),
+                         .flags = CONVERSATION_IS_DIRECT)));
+    const uint64_t note =
+        DO(schedule("una", 0, (struct scheduled){.channel_id = TEXT(TO_SELF), .send_ms = 1000}));
+    log_time_ms += 1000;
+    send_item("una", (struct due_item){.id = note, .claims.on_channel = REACH_PRIVATE});
+}
+
 static struct command emoji(const char *who, enum emoji_operation operation, const char *name,
                             struct bytes content)
 {
@@ -103,4 +175,12 @@ void record_emoji(void)
     DO(emoji("root", EMOJI_DELETE, "party", none));
     EXPECT(EMOJI_WAS_DELETED, emoji("ann", EMOJI_ADD_IMAGE, "party", gif));
     DO(emoji("cy", EMOJI_ADD_IMAGE, "farewell", gif));
+}
+
+void record_emoji_names(void)
+{
+    DO(emoji("ann", EMOJI_ADD_STANDARD_ALIAS, "承知", TEXT("thumbsup")));
+    DO(emoji("ann", EMOJI_ADD_IMAGE, "grüße", LIST("GIF89a\1\0\1\0\0\0\0;")));
+    DO(emoji("ann", EMOJI_ADD_ALIAS, "greetings", TEXT("grüße")));
+    EXPECT(REFUSED, emoji("ann", EMOJI_ADD_STANDARD_ALIAS, "→", TEXT("thumbsup")));
 }
