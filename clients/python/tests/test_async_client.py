@@ -131,9 +131,10 @@ def test_a_second_event_loop_gets_an_error(node):
 def test_both_kinds_of_client_work_in_one_process_without_logging_errors(node, client, caplog):
     client.send("c")
 
-    async def body(other):
-        for _ in range(500):
-            await other.send("c")
+    async def main():
+        async with raftogram.AsyncClient(node.address, timeout=PATIENCE_S) as other:
+            for _ in range(500):
+                await other.send("c")
 
-    run(node, body)
+    asyncio.run(main())
     assert not caplog.records

@@ -90,12 +90,14 @@ def test_a_fork_waits_until_the_core_of_grpc_has_shut_down(node):
         process = raftogram._process.current()
         for _ in range(40):
             send()
-            process._core_patience = PATIENCE_S
+            process._release_patience = process._core_patience = PATIENCE_S
             process.before_fork()
             for task in os.listdir("/proc/self/task"):
                 try:
-                    with open(f"/proc/self/task/{task}/comm") as name:
-                        assert name.read().startswith("python")
+                    with open(f"/proc/self/task/{task}/stat") as stat:
+                        name, _, fields = stat.read().partition("(")[2].rpartition(")")
+                    is_exiting = int(fields.split()[6]) & 4  # PF_EXITING: a joined thread is listed a moment longer
+                    assert is_exiting or name.startswith("python"), name
                 except OSError:
                     pass
             process.after_fork()
