@@ -98,8 +98,10 @@ export class Mailing {
   /** Waits for a mail about a new message: earlier ones have then had their turn. */
   async settle() {
     const witness = await this.person(`witness${this.#count++}`);
-    await this.send('a', `@${witness.id}`);
+    const sequence = await this.send('a', `@${witness.id}`);
     await witness.next();
+    // Or a node that stops before the relay has confirmed this mail would still owe it.
+    await witness.call('MarkRead', { channelId: 'a', sequence });
   }
 
   async metric(name) {
