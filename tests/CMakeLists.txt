@@ -72,6 +72,10 @@ foreach(module ${modules})
       list(APPEND labels threads)
       set_property(GLOBAL APPEND PROPERTY RAFTOGRAM_THREAD_TESTS ${name})
     endif()
+    # These never wait, and would near their time limits if they shared a CPU with several others.
+    if(name MATCHES "^(backups_changes|search_index)_test$")
+      set_tests_properties(${name} PROPERTIES PROCESSORS 2)
+    endif()
     # gRPC is not instrumented: without this every access of its own would be a report.
     set_tests_properties(${name} PROPERTIES TIMEOUT ${unit_timeout} LABELS "${labels}"
                          ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
