@@ -20,6 +20,7 @@ BUILD_PACKAGES=(ccache lld)
 # What the quick tests need. The long ones also get TEST_PACKAGES.
 QUICK_PACKAGES=(
     python3 python3-aiosmtpd ca-certificates tzdata git chromium chromium-headless-shell jq util-linux mount openssl
+    iproute2
 )
 # Debian 12 has them in bookworm-security. llvm-22 has the symbolizer, without which reports name no functions.
 SANITIZER_PACKAGES=(clang-22 libclang-rt-22-dev lld-22 llvm-22)
@@ -27,7 +28,7 @@ SANITIZER_PACKAGES=(clang-22 libclang-rt-22-dev lld-22 llvm-22)
 WEBKIT_PACKAGES=(webkit2gtk-driver libwebkit2gtk-4.1-0 xvfb)
 TEST_PACKAGES=(
     "${BUILD_PACKAGES[@]}"
-    systemd strace groff-base zsh fish argon2 iproute2 apprise protobuf-compiler-grpc
+    systemd strace groff-base zsh fish argon2 apprise protobuf-compiler-grpc
     weechat-headless weechat-plugins ii oathtool pebble firefox-esr zbar-tools zstd age
     debootstrap systemd-container openssh-client procps libvips-tools python3-tuspy python3-venv fonts-noto-core
 )
