@@ -149,7 +149,7 @@ test('waits with zeros miss nothing in a channel that was empty', async (t) => {
   const wait = (more) =>
     callTool(at, own.root, 'wait_for_messages', { ...fillingsOf('wait_for_messages')[0], channelId, ...more });
   const { nextAfterSequence } = await until('a wait that had begun', async () => {
-    const pending = wait().catch((refusal) => assert.equal(refusal.reason, 'DRAINING'));
+    const pending = wait().catch((refusal) => assert.equal(refusal.reason, 'DRAINING', refusal.stack));
     await untilWaiting(at, own.operator, 1);
     await own.cluster.stopNode(at.index);
     own.cluster.startNode(at.index);
