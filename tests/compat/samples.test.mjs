@@ -9,14 +9,16 @@ import { always } from '../integration/lib/faults.mjs';
 import { PASSWORD, saveSecret } from '../integration/lib/logins.mjs';
 import { parseMetrics, valueOf } from '../integration/lib/prometheus.mjs';
 import { RELEASES, TODAY, assertNothingQuarantined, execute, hashesOf, start, stop, succeed } from './lib/builds.mjs';
+import { finishCall } from './lib/calls.mjs';
 import { withRenewedTrash, withoutLeftovers } from './lib/changes.mjs';
 import { ReleaseClient } from './lib/client.mjs';
+import { EVIDENCE, EVIDENCE_TEXTS } from './lib/evidence.mjs';
 import { HELD, HELD_TEXT } from './lib/holds.mjs';
 import { Sample, readAll } from './lib/sample.mjs';
 import { readSearch, writeSearch } from './lib/search.mjs';
 import { finishUpload } from './lib/uploads.mjs';
 import { sendAgain } from './lib/workload.mjs';
-import { WAITING_TEXT, WRITING } from './lib/writing.mjs';
+import { REPEATS, WAITING_TEXT, WRITING } from './lib/writing.mjs';
 
 // Returns the state hash. The checker of records only warns.
 async function verifyBackup(path) {
@@ -108,6 +110,7 @@ function testBackups(sample) {
   if (!sample.release.has('Register')) return;
   test('its backup restores with its tokens and hooks', async (t) => {
     const site = await sample.prepare(t, 'node');
+    if (sample.release.has('BackupFiles')) site.team.bucket.objects.clear(); // the backup has them
     await site.restore(backup, '-keep-credentials');
     await assertWhole(site);
   });
@@ -119,6 +122,7 @@ function testSeries(sample, name) {
     const { cluster, team } = site;
     const offline = site.useSeries(name);
     await offline('verify');
+    if (sample.release.format >= 14) assert.ok((await offline('list')).backups.at(-1).isExtra);
     await offline('fetch', 'latest', join(cluster.dir, 'fetched'));
     await verifyBackup(join(cluster.dir, 'fetched'));
     for (const objects of [team.bucket.objects, team.bucket.markers]) objects.clear();
@@ -165,6 +169,18 @@ function testSearchIndex(sample) {
   });
 }
 
+// Returns the pages of a channel's export, with what is deleted.
+async function exportChannel(t, sample, channelId) {
+  const { cluster } = await sample.prepare(t, 'node', ['stopped']);
+  const out = join(cluster.dir, 'export');
+  await start(cluster);
+  const flags = ['-addr', cluster.nodes[0].grpc, '-token-file', saveSecret(cluster.dir, 'token', cluster.token)];
+  await succeed(TODAY.ctl, ['export', '-format', 'html', out, '-channel', channelId, '-deleted', ...flags]);
+  return globSync(`${out}/**/*.html`)
+    .map((page) => readFileSync(page, 'utf8'))
+    .join('\n');
+}
+
 function testUnfinished(sample) {
   test('its open upload can be finished', async (t) => {
     const { cluster, team } = await sample.prepare(t, 'node', ['stopped']);
@@ -173,12 +189,37 @@ function testUnfinished(sample) {
   });
 
   test('its hold keeps a deleted message for an export', async (t) => {
-    const { cluster } = await sample.prepare(t, 'node', ['stopped']);
-    const out = join(cluster.dir, 'export');
+    assert.ok((await exportChannel(t, sample, HELD)).includes(HELD_TEXT));
+  });
+
+  if (sample.release.format < 14) return;
+  test('its hold keeps expired, rewritten and streamed texts for an export', async (t) => {
+    const pages = await exportChannel(t, sample, EVIDENCE);
+    for (const text of Object.values(EVIDENCE_TEXTS)) assert.ok(pages.includes(text), text);
+  });
+
+  test('its running call can be ended', async (t) => {
+    const { cluster, team, state } = await sample.prepare(t, 'node', ['calling']);
     await start(cluster);
-    const flags = ['-addr', cluster.nodes[0].grpc, '-token-file', saveSecret(cluster.dir, 'token', cluster.token)];
-    await succeed(TODAY.ctl, ['export', '-format', 'html', out, '-channel', HELD, '-deleted', ...flags]);
-    assert.ok(globSync(`${out}/**/*.html`).some((page) => readFileSync(page, 'utf8').includes(HELD_TEXT)));
+    await finishCall(team, state.participants);
+  });
+
+  test('its groups add whoever waits for a channel, and remove whom they have added', async (t) => {
+    const { cluster, client, team } = await sample.prepare(t, 'node', ['stopped']);
+    const { root, ben, cat } = team.people;
+    const isIn = async (person, channelId) => !(await person.attempt('ReadHistory', { channelId })).reason;
+    await start(cluster);
+    await root.call('ArchiveChannel', { channelId: team.channels.awaited, isArchived: false });
+    await until('Cat to enter', () => isIn(cat, team.channels.awaited));
+    assert.ok(await isIn(ben, team.channels.ofGroup));
+    await client.call('ProvisionGroup', { group: { groupId: 'sales' }, removedMemberIds: ['ben'] });
+    await until('Ben to leave', async () => !(await isIn(ben, team.channels.ofGroup)));
+  });
+
+  test('disabling a person ends the shared invite that they came by', async (t) => {
+    const { cluster, client } = await sample.prepare(t, 'node', ['stopped']);
+    await start(cluster);
+    assert.ok((await client.call('SetDisabled', { userId: 'pia', isDisabled: true })).hasEndedInvite);
   });
 }
 
@@ -192,6 +233,16 @@ function testLater(sample) {
         'the message',
         async () => atob((await site.client.history(WRITING)).at(-1).payload) === WAITING_TEXT,
       );
+    });
+  }
+
+  if (sample.release.format >= 14) {
+    test('a repeating message is sent again', async (t) => {
+      const site = await sample.prepare(t, 'node', ['stopped']);
+      const { scheduled } = site.state.reads.team['writing of cat'];
+      site.setTime(Number(scheduled.find(({ message }) => message.channelId === REPEATS).sendUnixMs));
+      await start(site.cluster);
+      await until('the second message', async () => (await site.client.history(REPEATS)).length === 2);
     });
   }
 

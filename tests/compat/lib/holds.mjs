@@ -14,7 +14,7 @@ export const HELD_TEXT = 'deleted under a hold';
  * @param {ReleaseClient} client
  * @param {string} holdId
  */
-async function awaitCompleteHold({ cluster, release }, holdId) {
+export async function awaitCompleteHold({ cluster, release }, holdId) {
   if (cluster.knownLeader.program !== TODAY.daemon && !release.has('GetHold')) return;
   const admin = new ReleaseClient(TODAY, cluster);
   await until('the hold to be complete', async () => {

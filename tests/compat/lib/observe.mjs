@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { freePorts, until } from '../../integration/lib/cluster.mjs';
 import { parseMetrics } from '../../integration/lib/prometheus.mjs';
-import { TODAY, execute, require, succeed } from './builds.mjs';
+import { execute, require, succeed } from './builds.mjs';
 
 // ---- proto files ----
 
@@ -175,14 +175,14 @@ function ctlSteps(closedAddr, hasPeers) {
   ];
 }
 
-// An intended change: without a terminal these now need -yes, which the release does not take for them.
-const NEEDS_YES_TODAY = ['file own', 'backup own'];
+// An intended change: since 0.5.0 these need -yes without a terminal. Earlier releases do not take it for them.
+const NEEDS_YES = ['file own', 'backup own'];
 
 // Returns the output.
 export async function runCtl(facts, tools, cluster, line, { name = line, varies, text, savesAs, ...options } = {}) {
   const env = { RAFTOGRAM_ADDR: cluster.nodes.map((node) => node.grpc).join(), USER: 'operator', ...options.env };
   const args = ['-timeout', '30s', ...(text ? [] : ['-o', 'json']), ...line.split(' ')];
-  if (tools === TODAY && NEEDS_YES_TODAY.includes(line)) args.push('-yes');
+  if (NEEDS_YES.includes(line) && tools.format >= 14) args.push('-yes');
   const { code, stdout } = await execute(tools.ctl, args, { cwd: cluster.dir, ...options, env });
   if (savesAs) writeFileSync(join(cluster.dir, savesAs), stdout, { mode: 0o600 });
   facts.set(`raftogramctl ${name}: exit code`, code);

@@ -12,6 +12,7 @@ import { Relay } from '../../integration/lib/relay.mjs';
 import { THREADS } from './attention.mjs';
 import { createCluster, start } from './builds.mjs';
 import { ReleaseClient } from './client.mjs';
+import { CUSTOMER } from './end_users.mjs';
 import { RESTRICTED } from './managers.mjs';
 import { observeMetrics, runCtl } from './observe.mjs';
 import { observeSlack } from './observe_slack.mjs';
@@ -22,8 +23,12 @@ import { configureLogins } from './workload.mjs';
 
 // Members that are random, or depend on the time or on a port: only their types are facts.
 const VOLATILE =
-  /^(token|tokenId|code|url|path|secret|uri|recoveryCodes|slackApiUrl|hookId|fileId|scheduledId|hash|version|tsOffset|grpcAddrs|ticket|publicKey|time|lastReplyTime|timestamp|unixMs|\w+UnixMs)$/;
-const RANDOM_ID = /^(pv)?[0-9a-z]{32}$|\bV[0-9A-F]{40}\b|(?<=^new-chat:).*/;
+  /^(token|tokenId|code|url|path|secret|uri|recoveryCodes|slackApiUrl|hookId|callId|fileId|scheduledId|hash|version|tsOffset|grpcAddrs|ticket|publicKey|time|lastReplyTime|timestamp|unixMs|\w+UnixMs)$/;
+const RANDOM_ID = /^(pv)?[0-9a-z]{32}$|(?<=eu--)[0-9a-f]{24}|\bV[0-9A-F]{40}\b|(?<=^new-chat:).*/;
+// The client id of a call's message has a log index, and that of a repetition a time too.
+const LOG_ID = /(?<=^call:)[0-9a-f]{16}$|^[0-9a-f]{16}:\d+$/;
+// The message of a call in a direct channel links to the channel's random id.
+const PRIVATE_LINK = /(?<=#pv)[0-9a-z]{32}$/;
 
 // The release's texts that are meant to differ today.
 const REWORDED = new Map([
@@ -33,10 +38,14 @@ const REWORDED = new Map([
   ],
 ]);
 
+const decode = (payload) => Buffer.from(String(payload), 'base64').toString();
+
 function steady(value) {
   return JSON.parse(
     JSON.stringify(value, (key, member) => {
       if (VOLATILE.test(key)) return typeof member;
+      if (key === 'clientMessageId' && LOG_ID.test(member)) return member.replace(LOG_ID, '');
+      if (key === 'payload' && PRIVATE_LINK.test(decode(member))) return decode(member).replace(PRIVATE_LINK, '');
       return typeof member === 'string' ? (REWORDED.get(member) ?? member.replace(RANDOM_ID, '$1')) : member;
     }),
   );
@@ -289,6 +298,38 @@ async function runFormat13Steps(run) {
 }
 
 /**
+ * The subcommands that came with 0.5.0.
+ * @param {(line: string, options?: object) => Promise<any[]>} run
+ * @param {TeamWorkload} team
+ */
+async function runFormat14Steps(run, team) {
+  const succeed = succeeding(run);
+  await succeed('user roles root admin,backend');
+  const [{ channelId }] = await succeed('channel create -private Desk -metadata state=new -shares-reads');
+  for (const line of ['channel metadata ID state=open', 'send ID hello -metadata order=1 -id three'])
+    await succeed(line.replace('ID', channelId), { name: line });
+  const url = `${team.receiver.origin}/ctl`;
+  const [{ hookId }] = await succeed(`hook add -all-conversations desk ${url}`, {
+    name: 'hook add -all-conversations',
+  });
+  await succeed(`hook remove ${hookId}`, { name: 'hook remove of all conversations' });
+  for (const line of [
+    'hook list -all-conversations',
+    'conversations -metadata state=open',
+    `end-user set ${CUSTOMER} -name Zoe -metadata plan=team`,
+    `end-user get ${CUSTOMER}`,
+    'end-user list',
+    'call show team-calls',
+    'hold show audit',
+    'user title Founder',
+    'notifications keywords outage',
+    'remind 3d daily -id daily -every day -zone UTC',
+    'search reply -in-thread -with-user ben',
+  ])
+    await succeed(line);
+}
+
+/**
  * The subcommands that need further servers or another configuration.
  * @param {(line: string, options?: object) => Promise<any[]>} run
  * @param {TeamWorkload} team
@@ -397,6 +438,7 @@ export async function observeTeamCtl(facts, tools, team) {
   if (team.client.release.format >= 11) await runFormat11Steps(run, team);
   if (team.client.release.format >= 12) await runFormat12Steps(run);
   if (team.client.release.format >= 13) await runFormat13Steps(run);
+  if (team.client.release.format >= 14) await runFormat14Steps(run, team);
   if (team.client.release.format >= 10) await runFormat10Steps(run, team);
   return run;
 }

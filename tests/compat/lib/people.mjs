@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { until } from '../../integration/lib/cluster.mjs';
 import { grpcUpload } from '../../integration/lib/files.mjs';
 import { PASSWORD } from '../../integration/lib/logins.mjs';
+import { FORMER_CUSTOMER } from './end_users.mjs';
 
 /** @typedef {import('./team.mjs').TeamWorkload} TeamWorkload */
 
@@ -105,10 +106,16 @@ export async function writeLeaver(team) {
  * @param {TeamWorkload} team
  */
 export async function eraseLeaver(team) {
-  await team.client.call('EraseUser', { userId: 'lee', eraseMessages: true });
-  await until(
-    'the erasure to end',
-    async () => !(await team.client.call('GetUsers', { userIds: ['lee'] })).users[0].isErasing,
+  const { client, people } = team;
+  const userIds = ['lee'];
+  if (client.release.has('SetEndUser')) {
+    const { userId } = (await people.shop.call('GetEndUser', { subject: FORMER_CUSTOMER })).user;
+    await client.call('SetDisabled', { userId, isDisabled: true });
+    userIds.push(userId);
+  }
+  for (const userId of userIds) await client.call('EraseUser', { userId, eraseMessages: userId === 'lee' });
+  await until('the erasure to end', async () =>
+    (await client.call('GetUsers', { userIds })).users.every(({ isErasing }) => !isErasing),
   );
 }
 

@@ -40,6 +40,21 @@ export async function writeProvisioning(team) {
   await awaitMembers(5);
 }
 
+/**
+ * Leaves Cat in a group with a long name, where she waits for its archived channel.
+ * @param {import('./team.mjs').TeamWorkload} team
+ */
+export async function writeWaiter(team) {
+  const provision = (request) => team.call('admin', 'ProvisionGroup', request);
+  const { group } = await provision({ group: { displayName: 'Long '.repeat(30).trim() }, fields: ['displayName'] });
+  const { groupId } = group;
+  const { channelId } = (await team.call('root', 'CreatePrivateChannel', { name: 'awaited' })).channel;
+  team.channels.awaited = channelId;
+  await team.call('root', 'SetGroupChannels', { groupId, channelIds: [channelId] });
+  await team.call('root', 'ArchiveChannel', { channelId, isArchived: true });
+  await provision({ group: { groupId }, addedMemberIds: ['cat'] });
+}
+
 /** @param {import('./client.mjs').ReleaseClient} admin */
 export async function readProvisioning(admin) {
   const find = (filter) => admin.call('ListProvisionedUsers', { filter, fields: Object.keys(filter), limit: 1000 });

@@ -15,18 +15,22 @@ import { PushService } from '../../integration/lib/push_service.mjs';
 import { writeApps } from './apps.mjs';
 import { readAttention, writeAttention, writePush } from './attention.mjs';
 import { start, stop } from './builds.mjs';
+import { readCalls, writeCalls } from './calls.mjs';
+import { awaitGlobalHook, readEndUsers, writeEndUsers } from './end_users.mjs';
+import { readEvidence, writeEvidence } from './evidence.mjs';
 import { readHolds, writeHolds } from './holds.mjs';
 import { writeMail } from './mail.mjs';
 import { beginTrashExpiry, endTrashExpiry, writeManagers } from './managers.mjs';
 import { awaitGuestEnd, readOrganization, writeOrganization } from './organization.mjs';
 import { readPeople, writeAdoption, writeImport, writeLeaver } from './people.mjs';
-import { readProvisioning, writeProvisioning } from './provisioning.mjs';
+import { writePreviews } from './previews.mjs';
+import { readProvisioning, writeProvisioning, writeWaiter } from './provisioning.mjs';
 import { readSearch, writeSearch } from './search.mjs';
 import { writeSecondFactor } from './second_factor.mjs';
 import { useBucket, writeStorage } from './storage.mjs';
 import { openUploadOf, uploadInParts, writeUploads } from './uploads.mjs';
 import { readViews, writeViews } from './views.mjs';
-import { readWriting, writeWriting } from './writing.mjs';
+import { readWriting, writeRepeats, writeWriting } from './writing.mjs';
 
 const NEW_PASSWORD = 'another long password';
 const PUBLIC = 'team-public';
@@ -35,6 +39,7 @@ const PROXIED = { host: 'chat.example.com', 'x-forwarded-proto': 'https' };
 export const PIXEL = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==';
 // Several chunks that differ, and compress well.
 const LARGE = Buffer.alloc(600000, createHash('shake256', { outputLength: 1009 }).digest());
+const FIREFOX = 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0';
 const DECOMPOSED_PASSWORD = 'Gru\u0308ße an alle'; // early releases hashed it as it is typed
 
 /** @typedef {import('./client.mjs').ReleaseClient} ReleaseClient */
@@ -107,6 +112,7 @@ auth:
     member: {channels: {"*": [read, send]}, conversations: [create]}
     creator: {channels: {"*": [create]}}
     reader: {channels: {"*": [read]}}
+    ${release.has('SetEndUser') ? 'backend: {conversations: [create, access]}' : ''}
     admin: {channels: {"*": [read, send, create, send_as, moderate, manage]}, kv: {"*": [read, write]},
             cluster: [status, operate, backup, users], conversations: [create, manage]}
 `;
@@ -183,9 +189,24 @@ auth:
     if (release.has('ScheduleMessage')) await writeWriting(this, Buffer.from(PIXEL, 'base64'));
     if (release.has('AdoptToken')) await writeAdoption(this);
     if (release.has('ProvisionUser')) await writeProvisioning(this);
+    if (release.format >= 14) await this.format14();
     if (release.format >= 11) await writeSearch(this.client);
     if (release.has('RegisterPush')) await writePush(this);
     return this.outcomes;
+  }
+
+  async format14() {
+    const image = Buffer.from(PIXEL, 'base64');
+    await this.call('amy', 'SetProfile', { title: 'Ingénieure', pronouns: 'she/her', phone: '+1 555 0100' });
+    await this.call('cat', 'SetNotifications', { settings: { keywords: { words: ['outage', 'Störung'] } } });
+    await this.call('ben', 'SetEmoji', { name: '承知しました', image });
+    await this.sessions();
+    await writeRepeats(this);
+    await writePreviews(this, image);
+    await writeCalls(this);
+    await writeEndUsers(this);
+    await writeEvidence(this);
+    await writeWaiter(this);
   }
 
   record(step, outcome) {
@@ -286,6 +307,7 @@ auth:
       email: 'claimed@example.com',
       email_verified: true,
       roles: ['member'],
+      ...(this.client.release.format >= 14 && { auth_time: Math.floor(Date.now() / 1000) - 5 }),
     });
     assert.equal(session.userId, 'claimed', session.error);
     this.people.claimed = this.client.as(bearer(session.token));
@@ -302,6 +324,17 @@ auth:
   async renewal() {
     await this.acquire('renewed', 'nobody', 'Login', { userId: 'amy', password: PASSWORD });
     await this.acquire('renewed', 'renewed', 'RenewSession');
+  }
+
+  // Pia comes by a shared invite that stays open, and has a session with a device.
+  async sessions() {
+    const { code } = await this.call('root', 'CreateInvite', { roles: ['member'], maxUses: 2 });
+    const { status, text } = await exchange(this.client.cluster.knownLeader, '/raftogram.v1.Accounts/Register', {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', 'user-agent': FIREFOX },
+      body: JSON.stringify({ code, userId: 'pia', password: PASSWORD }),
+    });
+    assert.equal(status, 200, text);
   }
 
   async preferences() {
@@ -405,6 +438,10 @@ auth:
     const isStored = async () =>
       (await this.client.call('GetUsers', { userIds })).users.every((user) => user.lastActiveUnixMs);
     await until('the last activity', isStored, { timeout: 100000, every: 1000 });
+    if (this.client.release.format < 14) return;
+    const isUseStored = async () =>
+      (await this.client.call('ListTokens', { userId: 'bot' })).tokens[0].lastUsedUnixMs !== '0';
+    await until("a token's last use", isUseStored, { timeout: 100000, every: 1000 });
   }
 
   /** What people can read with their passwords. */
@@ -418,6 +455,8 @@ auth:
     if (client.release.has('SetGuest')) contents.organization = await readOrganization(client);
     if (client.release.has('SetHold')) contents.holds = await readHolds(client);
     if (client.release.has('ProvisionUser')) contents.provisioning = await readProvisioning(client);
+    if (client.release.has('GetHold')) contents.evidence = await readEvidence(client);
+    if (client.release.has('SetEndUser')) contents.endUsers = await readEndUsers(this);
     if (client.release.has('BeginTotp'))
       contents.secondFactor = await people.nobody.attempt('Login', { userId: 'tess', password: PASSWORD });
     if (client.release.format >= 11) contents.search = await readSearch(client);
@@ -442,6 +481,7 @@ auth:
       if (client.release.has('GetNotifications'))
         contents[`notifications of ${userId}`] = await reader.call('GetNotifications');
       if (client.release.has('SetView') && userId === 'ben') contents.views = await readViews(this, reader);
+      if (client.release.has('JoinCall') && userId === 'ben') contents.calls = await readCalls(this, reader);
       if (client.release.has('ScheduleMessage')) contents[`writing of ${userId}`] = await readWriting(reader);
       if (this.openUpload)
         contents[`upload by ${userId}`] = await openUploadOf(this, reader).offset(client.cluster.knownLeader);
@@ -467,6 +507,10 @@ auth:
     for (const name of ['amy', 'bot', 'loggedOut', 'revoked', 'disabled', 'adopted', 'paused'])
       if (name in this.people) outcomes[name] = await this.people[name].attempt('WhoAmI');
     outcomes.tokens = await this.client.call('ListTokens', { userId: 'bot' });
+    if (this.client.release.format >= 14) {
+      outcomes.sessions = await this.client.call('ListTokens', { userId: 'pia' });
+      outcomes.globalHooks = await this.client.call('ListHooks', { allConversations: true });
+    }
     if (this.device) outcomes.pushKey = await this.people.dan.call('GetPushKey');
     outcomes.posts = await Promise.all(this.hookPosts.map((post) => this.people.nobody.attempt('PostToHook', post)));
     const { hooks } = await this.client.call('ListHooks', { channelId: HOOKED });
@@ -480,6 +524,7 @@ auth:
   async awaitDeliveries(text) {
     await this.client.call('SendMessage', { channelId: HOOKED, payload: Buffer.from(`${text}, @dan`) });
     for (const path of ['/JSON', '/SLACK']) await this.delivery(path, text);
+    if (this.channels.support) await awaitGlobalHook(this, text);
     if (this.device) await this.notification(text);
   }
 }

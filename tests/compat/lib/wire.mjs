@@ -55,13 +55,20 @@ export function openWebSocket(address, { path, headers: { 'sec-websocket-protoco
   return new WebSocket(`ws://${address}${path}`, protocols?.split(/, */), { headers });
 }
 
+// A sparse delivery has positions instead of names, and the playback knows a time by its name.
+function nameSparse([subscription, rows]) {
+  const name = ([sequence, authorId, timestampUnixMs, others]) => ({ sequence, authorId, timestampUnixMs, others });
+  return { subscription, messages: rows.map(name) };
+}
+
 /** Calls `receive` for each response on a WebSocket, and each message of a subscription. */
 export function readWebSocket(socket, receive) {
   socket.on('message', (data) => {
     for (const frame of [JSON.parse(data)].flat()) {
-      const messages = frame.params?.messages;
+      const params = Array.isArray(frame.params) ? nameSparse(frame.params) : frame.params;
+      const messages = params?.messages;
       if (!messages) receive(frame);
-      for (const message of messages ?? []) receive({ ...frame, params: { ...frame.params, messages: [message] } });
+      for (const message of messages ?? []) receive({ ...frame, params: { ...params, messages: [message] } });
     }
   });
 }

@@ -289,9 +289,8 @@ export async function configureLogins(t, client, ports) {
 
 // Gives the cluster's clients an admin's token that is valid by the nodes' clocks.
 export function renewToken(cluster, clockErrorMs = 0, subject = 'admin') {
-  cluster.token = cluster.issuer.token(subject, ['admin'], {
-    exp: inSeconds(Math.round((HOUR_MS + clockErrorMs) / 1000)),
-  });
+  cluster.tokenExpiry = inSeconds(Math.round((HOUR_MS + clockErrorMs) / 1000));
+  cluster.token = cluster.issuer.token(subject, ['admin'], { exp: cluster.tokenExpiry });
   cluster.metadata = bearer(cluster.token);
   cluster.closeClients();
 }

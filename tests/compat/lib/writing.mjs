@@ -3,6 +3,7 @@ import { DAY_MS } from '../../integration/lib/clock.mjs';
 import { until } from '../../integration/lib/cluster.mjs';
 
 export const WRITING = 'team-writing';
+export const REPEATS = 'team-repeats';
 export const WAITING_TEXT = 'in a month';
 
 /**
@@ -43,6 +44,27 @@ export async function writeWriting(team, image) {
   await team.call('root', 'DeleteEmoji', { name: 'deleted' });
   await team.say('cat', WRITING, ':party:', { kind: 'REACTION', targetSequence: sequence });
   await team.call('ben', 'SetNotifications', { settings: { language: 'de' } });
+}
+
+/**
+ * Leaves Cat with a weekly message that has been sent once, and a monthly reminder.
+ * @param {import('./team.mjs').TeamWorkload} team
+ */
+export async function writeRepeats(team) {
+  const channelId = (team.channels.repeats = REPEATS);
+  const timeZone = 'Europe/Berlin';
+  await team.call('root', 'CreateChannel', { channelId });
+  await team.call('cat', 'ScheduleMessage', {
+    message: { payload: Buffer.from('monthly') },
+    isReminder: true,
+    sendUnixMs: Date.now() + 60 * DAY_MS,
+    repeat: { dayOfMonth: 31, timeZone },
+  });
+  const weekly = { message: { channelId, payload: Buffer.from('weekly') }, repeat: { weekdays: [1, 4], timeZone } };
+  await until('a date in the future', () =>
+    team.people.cat.call('ScheduleMessage', { ...weekly, sendUnixMs: Date.now() + 500 }),
+  );
+  await until('the first message', async () => (await team.client.history(channelId)).length === 1);
 }
 
 /** @param {import('./client.mjs').ReleaseClient} reader */

@@ -9,6 +9,7 @@
 //   node/state.json       the time, the credentials, the contents of the bucket, and the expected reads
 //   node/killed/          the data directory of a killed node: its log is whole, and its store lacks the last messages
 //   node/stopped/         one whose log is compacted
+//   node/calling/         the same, with a call that is running
 //   node/backup           a backup file
 //   node/series/          scheduled backups, and node/encrypted/ with a key
 //   cluster/              the data directories of three stopped nodes, and their state.json
@@ -23,6 +24,7 @@ import { after, test } from 'node:test';
 import { ROOT, until } from '../../integration/lib/cluster.mjs';
 import { saveSecret } from '../../integration/lib/logins.mjs';
 import { RELEASES, buildOf, hashesOf, start, stop, succeed } from '../lib/builds.mjs';
+import { beginCall } from '../lib/calls.mjs';
 import { ReleaseClient } from '../lib/client.mjs';
 import { IMPORTS, createTarget, useRoot } from '../lib/imports.mjs';
 import { eraseLeaver } from '../lib/people.mjs';
@@ -127,6 +129,17 @@ async function compactLog(client) {
   cluster.writeConfigs();
 }
 
+// Half a minute after a loss of access, the node takes an extra backup. The reads stay as they are.
+async function awaitExtraBackup(client) {
+  const { lastBackupId } = (await client.call('Status')).backups;
+  for (const roles of [['member'], []]) await client.call('SetRoles', { userId: 'witness', roles });
+  const isTaken = async () => {
+    const { backups } = await client.call('Status');
+    return backups.lastBackupId !== lastBackupId && !backups.isRunning;
+  };
+  await until('an extra backup', isTaken, { timeout: 100000, every: 1000 });
+}
+
 // The second backup stores only what has changed: it lacks a channel of the first.
 async function keepSeries(team, name, keys) {
   const { client } = team;
@@ -138,6 +151,7 @@ async function keepSeries(team, name, keys) {
     await ctl(cluster, 'backup', 'now');
     await until('the end of the run', async () => !(await client.call('Status')).backups.isRunning);
   }
+  if (release.format >= 14) await awaitExtraBackup(client);
   keep(team.settings.backups.dir, `node/${name}`);
   delete team.settings.backups;
 }
@@ -171,9 +185,12 @@ async function writeNode(t) {
   Object.assign(state, { team: team?.save(), unixMs: Date.now() });
   await start(cluster);
   assert.deepEqual(await readAll(client, team), state.reads, 'the release itself reads the same again');
-  keepJson({ ...state, sends: await sendAgain(client) }, 'node/state.json');
+  state.sends = await sendAgain(client);
+  if (release.has('JoinCall')) state.participants = await beginCall(team);
+  keepJson(state, 'node/state.json');
 
   await stop(cluster);
+  if (state.participants) keep(node.dataDir, 'node/calling');
   rmSync(node.dataDir, { recursive: true });
   cpSync(pathOf('node/stopped'), node.dataDir, { recursive: true });
   if (team) keepJson(await recordTeamClients(t, team), 'clients/team.json');
