@@ -5,6 +5,7 @@ BUILD is a finished CMake build, whose programs are only stripped. They get ever
 them here, the loader itself, and what the C library loads later. SOURCE_DATE_EPOCH is the date of the SBOM.
 """
 
+import functools
 import hashlib
 import json
 import os
@@ -42,6 +43,22 @@ def copy_executable(source: Path, target: Path) -> None:
     target.chmod(0o755)
 
 
+@functools.cache
+def debian_files() -> set[str]:
+    """The regular files of all packages. Their lists may name a file below /lib or /usr/lib, which are one."""
+    lists = Path("/var/lib/dpkg/info").glob("*.md5sums")
+    names = (os.fsdecode(line[34:]) for path in lists for line in path.read_bytes().splitlines())
+    return {f"/usr/{name.removeprefix('usr/')}" for name in names}
+
+
+def debian_library(link: Path) -> Path:
+    """The file that the SBOM names. ldconfig points the link at the newest version beside it, whatever its origin."""
+    for path in [link, *sorted(link.parent.glob(f"{link.name}.*"))]:
+        if str(path.resolve()) in debian_files():
+            return path
+    sys.exit(f"release/portable/make.py: {link} is from no Debian package, so its source and license are unknown")
+
+
 def bundle_program(name: str, out: Path) -> None:
     """Moves the program to PRIVATE, beside its libraries, and puts a launcher in its place."""
     launcher = out / "bin" / name
@@ -52,7 +69,7 @@ def bundle_program(name: str, out: Path) -> None:
         sys.exit(f"release/portable/make.py: the loader cannot resolve {name}:\n{loaded}")
     copy_executable(Path(loader[1]), out / "libexec" / name)
     for soname, path in re.findall(r"^\s*(\S+) => (/\S+) \(0x", loaded, re.MULTILINE):
-        shutil.copyfile(path, out / PRIVATE / soname)
+        shutil.copyfile(debian_library(Path(path)), out / PRIVATE / soname)
         if soname.startswith("libc.so"):
             # With GCONV_PATH, the cache is not read. It is the only file here that no package has.
             shutil.copytree(Path(path).resolve().parent / "gconv", out / PRIVATE / "gconv", dirs_exist_ok=True,
