@@ -6,15 +6,19 @@
 #include "chat/accounts/shares.h"
 #include "chat/attention/attention.h"
 #include "chat/attention/join_change.h"
+#include "chat/calls/call.h"
 #include "chat/command_options.h"
 #include "chat/command_type.h"
 #include "chat/emoji/emoji.h"
+#include "chat/end_users/end_user.h"
 #include "chat/files/file.h"
 #include "chat/groups/group.h"
 #include "chat/holds/hold.h"
+#include "chat/hooks/global_hook.h"
 #include "chat/hooks/hook.h"
 #include "chat/mail/mail.h"
 #include "chat/make_private/move.h"
+#include "chat/messages/leftovers.h"
 #include "chat/notifications/notifications.h"
 #include "chat/people/erasure.h"
 #include "chat/provisioning/provisioning.h"
@@ -126,13 +130,16 @@ static void test_each_command_is_encoded_as_it_was(void **state)
         return name##_change_decode(command->value, &change) == 0 ? change.operation : 0; \
     }
 
+OPERATION_OF_VALUE(call)
 OPERATION_OF_VALUE(emoji)
+OPERATION_OF_VALUE(end_user)
 OPERATION_OF_VALUE(erasure)
 OPERATION_OF_VALUE(file)
 OPERATION_OF_VALUE(group)
 OPERATION_OF_VALUE(hold)
 OPERATION_OF_VALUE(hook)
 OPERATION_OF_VALUE(join)
+OPERATION_OF_VALUE(leftovers)
 OPERATION_OF_VALUE(mail)
 OPERATION_OF_VALUE(move)
 OPERATION_OF_VALUE(notifications)
@@ -152,6 +159,13 @@ static uint64_t account_operation_of(const struct command *command)
 {
     struct account_change change;
     return command_read_account(command, &change) == 0 ? change.operation : 0;
+}
+
+static uint64_t global_hook_operation_of(const struct command *command)
+{
+    struct global_hook_change change;
+    uint8_t id[HOOK_ID_BYTES];
+    return global_hook_change_decode(command->value, &change, id) == 0 ? change.operation : 0;
 }
 
 static uint64_t group_channels_operation_of(const struct command *command)
@@ -190,7 +204,7 @@ static const struct {
     [COMMAND_FILE] = {file_operation_of, FILE_BEGIN, FILE_CHECK_MARKER},
     [COMMAND_HOOK] = {hook_operation_of, HOOK_CREATE, HOOK_ADOPT},
     [COMMAND_SHARES] = {share_operation_of, SHARE_BEGIN_RECOUNT, SHARE_DELETE_FILES},
-    [COMMAND_ERASURE] = {erasure_operation_of, ERASURE_BEGIN, ERASURE_END},
+    [COMMAND_ERASURE] = {erasure_operation_of, ERASURE_BEGIN, ERASURE_WAIT},
     [COMMAND_PUSH] = {push_operation_of, PUSH_CREATE_KEY, PUSH_PROGRESS},
     [COMMAND_GROUP] = {group_operation_of, GROUP_SET, GROUP_DELETE},
     [COMMAND_MAIL] = {mail_operation_of, MAIL_REQUEST_RESET, MAIL_SETTLE_OWED},
@@ -206,6 +220,10 @@ static const struct {
     [COMMAND_GROUP_CHANNELS] = {group_channels_operation_of, GROUP_CHANNELS_SET,
                                 GROUP_CHANNELS_STEP},
     [COMMAND_HOLD] = {hold_operation_of, HOLD_SET, HOLD_END_SWEEP},
+    [COMMAND_LEFTOVERS] = {leftovers_operation_of, LEFTOVERS_DROP, LEFTOVERS_END_SCAN},
+    [COMMAND_END_USER] = {end_user_operation_of, END_USER_SET, END_USER_ENROL},
+    [COMMAND_GLOBAL_HOOK] = {global_hook_operation_of, GLOBAL_HOOK_CREATE, GLOBAL_HOOK_SWEEP},
+    [COMMAND_CALL] = {call_operation_of, CALL_JOIN, CALL_SWEEP},
 };
 
 /* Of the recorded commands that have succeeded. */
