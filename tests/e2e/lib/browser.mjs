@@ -98,7 +98,11 @@ export async function visit(browser, url, { name, session, context: given, ...op
   page.complaints = [];
   page.on('pageerror', (error) => page.complaints.push(String(error)));
   const isProbe = (message) => PROBE.test(message.location().url) && message.text().startsWith('Failed to load resource');
-  page.on('console', (message) => { if (message.type() === 'error' && !isProbe(message)) page.complaints.push(message.text()); });
+  // The script that Playwright injects for routeWebSocket also forwards to a closed socket. Unlike ours, it has no URL.
+  const isRoute = (message) => message.location().url === '' && message.text().startsWith('WebSocket is already in CLOSING');
+  page.on('console', (message) => {
+    if (message.type() === 'error' && !isProbe(message) && !isRoute(message)) page.complaints.push(message.text());
+  });
   // For the first document only. Playwright's storageState would start another renderer.
   const login = session && !given && await page.addInitScript((value) => {
     if (window.location.origin !== 'null') localStorage.setItem('raftogram.session', value);
