@@ -81,9 +81,10 @@ set_tests_properties(node_sim_replicas PROPERTIES TIMEOUT 600 LABELS sim_long)
 add_test(NAME node_sim_reads COMMAND raftogram-sim --seed 6000000000 --runs 60)
 set_tests_properties(node_sim_reads PROPERTIES TIMEOUT 600 LABELS sim_long)
 # From 8000000000 on, a third have a team, and from 18000000000 on it has all generators. These
-# must exercise every kind of command and every job. As the longest test, it gets a CPU to itself.
+# must exercise every kind of command and every job. As the longest test, it starts first and gets a
+# CPU to itself.
 add_test(NAME node_sim_team COMMAND raftogram-sim --team --coverage --seed 18000000000 --runs 1440)
-set_tests_properties(node_sim_team PROPERTIES TIMEOUT 600 LABELS sim_long PROCESSORS 3)
+set_tests_properties(node_sim_team PROPERTIES TIMEOUT 600 LABELS sim_long PROCESSORS 3 COST 1000)
 # From 14000000000 on, the team also rewrites its messages.
 add_test(NAME node_sim_rewrites COMMAND raftogram-sim --team --seed 14000000000 --runs 150)
 set_tests_properties(node_sim_rewrites PROPERTIES TIMEOUT 600 LABELS sim_long)
