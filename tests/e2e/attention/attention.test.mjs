@@ -401,10 +401,22 @@ test('while preferences are refused the web UI lists every channel, and has repl
       }
     };
   });
-  // What arrives before this part has loaded is not new to it.
+  // What arrives before this part's first look is not new to it. The page imports it only after the other parts.
   const part = tab.waitForResponse(/\/notices\.js$/);
   await toggleNotices(tab);
-  await tab.evaluate((url) => import(url).then(() => {}), (await part).url());
+  await tab.evaluate(
+    async (url) => {
+      const { prototype } = (await import(url)).Notices;
+      const { lookInbox } = prototype;
+      prototype.lookInbox = async function look(channels) {
+        await lookInbox.call(this, channels);
+        window.hasLooked = true;
+      };
+    },
+    (await part).url(),
+  );
+  await root.send({ channelId: 'general', text: 'a reason to look' });
+  await tab.waitForFunction(() => window.hasLooked);
   await root.send({ channelId: 'general', text: '@cat in a thread', targetSequence: 1, inThread: true });
   await tab.waitForFunction(() => document.title.includes(' @1 ') && window.told === 'root mentions you in #General');
   await go('general', tab);
