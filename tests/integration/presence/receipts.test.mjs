@@ -246,7 +246,18 @@ test('a stalled gRPC subscriber loses no message, and gets only the newest mark'
   const count = 30;
   for (let i = 0; i < count; i++) await say('bob', channelId, 'x'.repeat(50000));
   const data = Buffer.alloc(1024).toString('base64');
-  for (let i = 0; i < 20; i++) await team.grpc(team.follower, users.bob, 'SendSignal', { channelId, data });
+  // A node refuses signals while too many wait for the other nodes, so each one has to reach another node first.
+  const remote = await watch(
+    'ws',
+    'cat',
+    channelId,
+    {},
+    team.cluster.nodes.find((/** @type {any} */ node) => node !== team.follower),
+  );
+  for (let sent = 1; sent <= 20; sent++) {
+    await team.grpc(team.follower, users.bob, 'SendSignal', { channelId, data });
+    await until('the signal', () => remote.all('signals').length === sent);
+  }
   for (let sequence = first; sequence <= first + 5; sequence++) {
     await mark('bob', channelId, sequence);
     await quick.marked(`bob@${sequence}`);
