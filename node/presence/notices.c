@@ -144,7 +144,7 @@ static struct presence_notice *create_list(const struct presence_channel *channe
 
 /* Returns true if a watcher still waits for the users that its welcome left out. */
 static bool tell_watchers(struct presence_channel *channel, struct presence_notice *change,
-                          struct names *left)
+                          bool has_change, struct names *left)
 {
     const bool is_sampled = channel->count > PRESENCE_NAMES_MAX;
     const bool can_complete = channel->count + left->count <= PRESENCE_NAMES_MAX;
@@ -157,7 +157,7 @@ static bool tell_watchers(struct presence_channel *channel, struct presence_noti
     channel->has_new_watcher = false;
     LIST_FOR_EACH (link, &channel->watchers) {
         struct presence_watcher *watcher = LIST_ENTRY(link, struct presence_watcher, link);
-        struct presence_notice *notice = change;
+        struct presence_notice *notice = has_change || watcher->reads_list ? change : NULL;
         if (watcher->is_new) {
             notice = welcome;
             watcher->is_new = false;
@@ -190,8 +190,8 @@ static void tell_channel(struct presence *presence, struct presence_channel *cha
     take_changes(presence, channel, &joined, &left);
     if (is_watched) {
         has_change |= joined.count + left.count > 0;
-        struct presence_notice *change = has_change ? create_change(channel, &joined, &left) : NULL;
-        if (tell_watchers(channel, change, &left) || can_name_arrival(channel)) {
+        struct presence_notice *change = create_change(channel, &joined, &left);
+        if (tell_watchers(channel, change, has_change, &left) || can_name_arrival(channel)) {
             presence_mark_due(presence, channel);
         }
         presence_notice_unref(change);

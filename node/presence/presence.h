@@ -52,6 +52,9 @@ struct presence_watcher {
      */
     void (*notify)(struct presence_watcher *watcher, struct presence_notice *notice);
     const void *connection; /* identifies the client's connection; NULL: none */
+    /* It calls presence_get(), so it may have seen a change that is undone before the next notice.
+     * It then gets a notice that names nobody. */
+    bool reads_list;
     /* Private. */
     struct list link;
     struct presence_channel *channel;

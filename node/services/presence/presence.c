@@ -339,6 +339,7 @@ void dispatch_presence_list(struct dispatch_presence *presence, struct buf *out)
     struct dispatch_presences *presences = dispatch_state_of(presence->dispatch, &presence_service);
     struct presence_list list;
     pthread_mutex_lock(&presences->lock);
+    presence->watcher.reads_list = true;
     presence_get(presences->presence, presence_channel_id(&presence->watcher), &list);
     for (size_t i = 0; i < list.name_count; i++) {
         buf_append(out, list.names[i], strlen(list.names[i]) + 1);

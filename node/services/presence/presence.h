@@ -39,7 +39,8 @@ struct dispatch_presence_events {
                                          struct dispatch_presence **out);
 /* No event runs after it. Accepts NULL. */
 void dispatch_presence_close(struct dispatch_presence *presence);
-/* Appends the users in the channel now, as GetPresence lists them, each with a NUL after it. */
+/* Appends the users in the channel now, as GetPresence lists them, each with a NUL after it. A
+ * notice follows whenever that list becomes outdated. */
 void dispatch_presence_list(struct dispatch_presence *presence, struct buf *out);
 /* Takes the read marks that have moved since the last call, as a new notice. `*out` is NULL if
  * there are none. Errors: ERR_NOMEM. */

@@ -346,7 +346,7 @@ test('presence and typing cross nodes and protocols', async () => {
   ]);
 });
 
-test('NAMES of a joined channel agrees with the JOIN lines before it', async () => {
+test('NAMES of a joined channel agrees with the JOIN lines before it, and brief visitors part', async () => {
   const watcher = await open('watcher', { join: '#brief' });
   const page = await WsClient.open(cluster.nodes[0].http);
   clients.push({ close: () => page.socket.terminate() });
@@ -362,6 +362,8 @@ test('NAMES of a joined channel agrees with the JOIN lines before it', async () 
     );
     assert.ok(names.includes(userId));
   }
+  await page.close();
+  await watcher.until('all three to part', () => watcher.of('PART').length === 3);
 });
 
 test('others know a user by one spelling, and follow it through a shared nick', async () => {

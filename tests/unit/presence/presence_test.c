@@ -238,6 +238,27 @@ static void test_notices_about_users_come_at_most_twice_a_second(void **state)
     leave(&ann);
 }
 
+static void test_a_visit_between_two_notices_is_told_only_to_readers_of_the_list(void **state)
+{
+    struct client ann;
+    struct client roster;
+    struct client visitor;
+    join(&ann, 0, "ann");
+    join(&roster, 0, "");
+    roster.watcher.reads_list = true;
+    pass(STEP_NS);
+    join(&visitor, 0, "visitor");
+    expect_users(0, "ann visitor");
+    leave(&visitor);
+    pass(2 * NS_PER_S);
+    assert_int_equal(ann.count, 1);
+    assert_int_equal(roster.count, 2);
+    assert_string_equal(roster.last,
+                        "presence \"channelId\":\"room\",\"joined\":[],\"left\":[],\"count\":1");
+    leave(&roster);
+    leave(&ann);
+}
+
 static void test_the_users_of_a_lost_node_are_gone_within_10_s(void **state)
 {
     struct client ann;
@@ -618,6 +639,7 @@ int main(void)
         TEST(test_every_node_knows_the_users_of_all_nodes),
         TEST(test_a_watcher_is_welcomed_with_all_and_then_told_the_changes),
         TEST(test_notices_about_users_come_at_most_twice_a_second),
+        TEST(test_a_visit_between_two_notices_is_told_only_to_readers_of_the_list),
         TEST(test_the_users_of_a_lost_node_are_gone_within_10_s),
         TEST(test_lost_notes_are_noticed_and_all_users_are_named_again),
         TEST(test_a_restarted_node_brings_its_own_users_only),
