@@ -31,6 +31,7 @@ const dated = (iat, exp) =>
   bearer(team.issuer.token('operator', ['admin'], { iat: inSeconds(iat), exp: inSeconds(exp) }));
 
 const readiness = async (node) => (await fetch(`http://${node.http}/readyz`)).text();
+const allReady = () => Promise.all(cluster.nodes.map((node) => cluster.ready(node)));
 
 async function startAlone(errorMs) {
   await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
@@ -51,6 +52,7 @@ test('far behind, it accepts no token that its log shows to be expired, and reje
   for (const { index } of [second, third]) cluster.startNode(index);
   await until('the final refusal', async () => (await ask(expired)) === 'UNAUTHENTICATED TOKEN_EXPIRED');
   assert.equal(await ask(team.operator), 'OK');
+  await allReady();
 });
 
 test('far ahead, it ends no token, invite or WebSocket while the third node is down', async () => {
@@ -99,7 +101,7 @@ test('far ahead, it ends no token, invite or WebSocket while the third node is d
   cluster.startNode(third.index);
   await until('the token to be accepted', async () => (await ask(team.operator)) === 'OK');
   assert.equal(await outcomeOf(register()), 'OK');
-  await cluster.ready(wrong);
+  await allReady();
   await assert.rejects(SlackSocket.at(early.url), /401/, 'a URL that was dated a year ahead');
 });
 
