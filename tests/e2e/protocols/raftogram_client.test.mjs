@@ -12,7 +12,8 @@ let tick = null; // moves the stopped clock by 1 ms
 
 // From now on, the client's time moves only in pass() and until().
 function stopClock(t) {
-  let nowMs = performance.now();
+  // Whole milliseconds: a rounding error would make the client set a timer of no length, forever.
+  let nowMs = Math.ceil(performance.now());
   t.mock.method(performance, 'now', () => nowMs);
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   tick = () => {
